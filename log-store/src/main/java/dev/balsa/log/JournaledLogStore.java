@@ -2,6 +2,7 @@ package dev.balsa.log;
 
 import dev.balsa.log.checkpoint.Checkpointer;
 import dev.balsa.log.checkpoint.GroupRemoval;
+import dev.balsa.log.compaction.CompactedLog;
 import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.directory.SpaceReserve;
 import dev.balsa.log.directory.StoreLayout;
@@ -105,7 +106,8 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
             MonotonicClock clock,
             RecoveredStore opened,
             ParallelIo checkpoints,
-            ParallelIo directSyncs) {
+            ParallelIo directSyncs)
+            throws IOException {
         this.clock = clock;
         this.layout = opened.layout();
         this.pool = opened.pool();
@@ -154,6 +156,10 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
             ReplicaLog group = new ReplicaLog(
                     replay.descriptor(),
                     replay.segments(),
+                    CompactedLog.open(
+                            io,
+                            layout.group(replay.descriptor()),
+                            replay.descriptor().group()),
                     replay.tail(),
                     recovered.log(),
                     replay.sinceLsn(),
@@ -568,6 +574,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         try (pool;
                 journal) {
             for (ReplicaLog group : replicas.groups()) {
+                group.compacted().close();
                 group.segments().close();
             }
         }

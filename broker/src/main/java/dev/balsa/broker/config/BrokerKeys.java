@@ -163,7 +163,18 @@ public final class BrokerKeys {
             "log.retention.check.interval.ms",
             ConfigType.number(50, 3_600_000),
             "10000",
-            "Interval at which a partition leader checks the retention time and size limits.");
+            "Interval at which a partition leader checks whether retention or compaction is due.");
+    public static final ConfigKey<Integer> CLEANER_BUFFER_BYTES = new ConfigKey<>(
+            "log.cleaner.dedupe.buffer.size",
+            ConfigType.bytes(1 << 10, 1 << 30),
+            "128MiB",
+            "Heap for the keys of one compaction pass, about 20 bytes each; at most a quarter of the heap is used. "
+                    + "A partition with more new keys takes several passes.");
+    public static final ConfigKey<Integer> CLEANER_BYTES_PER_SECOND = new ConfigKey<>(
+            "log.cleaner.io.max.bytes.per.second",
+            ConfigType.bytes(1 << 10, Integer.MAX_VALUE),
+            "512MiB",
+            "Limit on the bytes that compaction reads, writes and copies from other brokers, over all partitions.");
     public static final ConfigKey<Integer> METADATA_SEGMENT_BYTES = new ConfigKey<>(
             "metadata.log.segment.bytes",
             ConfigType.bytes(4 << 10, 1 << 30),
@@ -323,6 +334,8 @@ public final class BrokerKeys {
             JOURNAL_PREALLOCATE,
             SEGMENT_BYTES,
             RETENTION_CHECK_INTERVAL_MS,
+            CLEANER_BUFFER_BYTES,
+            CLEANER_BYTES_PER_SECOND,
             METADATA_SEGMENT_BYTES,
             METADATA_RETENTION_BYTES,
             GROUP_TOPIC_PARTITIONS,

@@ -33,6 +33,7 @@ final class TopicOptions {
                 throw invalid(option.key() + ": " + e.getMessage());
             }
         }
+        checkLags(checked);
         return checked;
     }
 
@@ -49,7 +50,16 @@ final class TopicOptions {
             after.remove(name);
         }
         after.putAll(check(set, featureLevel));
+        checkLags(after);
         return after;
+    }
+
+    private static void checkLags(Map<String, String> checked) throws FailureException {
+        String min = checked.get(TopicOption.MIN_COMPACTION_LAG_MS.key());
+        String max = checked.get(TopicOption.MAX_COMPACTION_LAG_MS.key());
+        if (min != null && max != null && Long.parseLong(min) > Long.parseLong(max)) {
+            throw invalid("min.compaction.lag.ms (" + min + ") must not exceed max.compaction.lag.ms (" + max + ")");
+        }
     }
 
     private static TopicOption requireOption(String key) throws FailureException {

@@ -261,7 +261,10 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 FetchedData data = encoded
                         ? encoded(records)
                         : decoded(records, requested.offset(), requested.maxBytes(), decoder);
-                if (!encoded && decoder.isEmpty() && !records.batches().isEmpty()) {
+                if (!encoded
+                        && decoder.isEmpty()
+                        && !records.batches().isEmpty()
+                        && data.getNextOffset() == requested.offset()) {
                     throw FetchApi.responseMemoryExhausted().toException();
                 }
                 partition.setData(data);
@@ -281,15 +284,15 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
 
     private static FetchedData decoded(FetchedRecords records, long fromOffset, int maxBytes, RecordDecoder decoder)
             throws FailureException {
-        RecordList list = decoder.decode(records.batches(), fromOffset, maxBytes);
+        RecordDecoder.Decoded decoded = decoder.decode(records.batches(), fromOffset, maxBytes);
+        RecordList list = decoded.records();
         int count = list.getRecordsCount();
         long decodedOffset =
                 count == 0 ? fromOffset : list.getRecords(count - 1).getOffset() + 1;
-        // Aborted batches at the end are passed only if the response holds every record before them.
-        boolean isWhole = decodedOffset == records.endOfBatches(fromOffset);
+        // Aborted or compacted records at the end are passed only if the response holds every record before them.
         return bounds(records)
                 .setRecords(list)
-                .setNextOffset(isWhole ? records.nextOffset() : decodedOffset)
+                .setNextOffset(decoded.isWhole() ? records.nextOffset() : decodedOffset)
                 .build();
     }
 

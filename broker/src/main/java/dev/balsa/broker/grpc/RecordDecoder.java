@@ -34,6 +34,9 @@ final class RecordDecoder {
 
     private static final int RESERVATION_STEP_BYTES = 64 << 10;
 
+    /** @param isWhole whether the list has every record of the batches from the requested offset on */
+    record Decoded(RecordList records, boolean isWhole) {}
+
     private final Decompressor decompressor = new Decompressor();
     private final MemoryAccount memory;
     private final int maxBytes;
@@ -61,23 +64,24 @@ final class RecordDecoder {
      * @param maxPartitionBytes bounds the serialized size of the result
      * @throws FailureException if the batch at {@code fromOffset} is unreadable
      */
-    RecordList decode(List<ByteBuffer> batches, long fromOffset, int maxPartitionBytes) throws FailureException {
+    Decoded decode(List<ByteBuffer> batches, long fromOffset, int maxPartitionBytes) throws FailureException {
         RecordList.Builder list = RecordList.newBuilder();
         long limitBytes = Math.min(maxBytes, sizeBytes + maxPartitionBytes);
         try {
             for (ByteBuffer batch : batches) {
                 boolean isFull = messages >= MAX_MESSAGES || skippedBytes >= MAX_SKIPPED_BYTES;
                 if ((isFull && !isEmpty()) || !append(RecordBatch.of(batch), fromOffset, limitBytes, list)) {
-                    break;
+                    return new Decoded(list.build(), false);
                 }
             }
+            return new Decoded(list.build(), true);
         } catch (InvalidBatchException e) {
             // The readable records come first; the client gets the error when it continues after them.
             if (list.getRecordsCount() == 0) {
                 throw unreadable(fromOffset, e);
             }
+            return new Decoded(list.build(), false);
         }
-        return list.build();
     }
 
     /** Returns whether the rest of the batch fit. */
@@ -87,12 +91,13 @@ final class RecordDecoder {
             window = new byte[Decompressor.WINDOW_BYTES];
         }
         try (RecordReader reader = decompressor.stream(batch, window)) {
-            while (reader.hasNext() && reader.lastOffset() + 1 < fromOffset) {
-                reader.skip();
-                skippedBytes += reader.lastSizeBytes();
-            }
             while (reader.hasNext()) {
-                Record record = toWire(reader.next(), batch);
+                BatchRecord next = reader.nextFrom(fromOffset);
+                if (next == null) {
+                    skippedBytes += reader.lastSizeBytes();
+                    continue;
+                }
+                Record record = toWire(next, batch);
                 long totalBytes =
                         sizeBytes + CodedOutputStream.computeMessageSize(RecordList.RECORDS_FIELD_NUMBER, record);
                 boolean fits = totalBytes <= limitBytes && messages < MAX_MESSAGES;

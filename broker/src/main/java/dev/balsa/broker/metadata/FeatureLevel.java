@@ -28,6 +28,11 @@ public final class FeatureLevel {
 
     /** The highest level that this version supports; new clusters start at it. */
     public static final int LATEST = KAFKA;
+    /** Adds compacted topics: their options, the COMPACT entry, compacted files and version 3 of the producer snapshot. */
+    public static final int COMPACTION = 8;
+
+    /** The highest level that this version supports; new clusters start at it. */
+    public static final int LATEST = COMPACTION;
 
     private FeatureLevel() {}
 }

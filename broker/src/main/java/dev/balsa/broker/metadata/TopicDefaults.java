@@ -27,6 +27,11 @@ public record TopicDefaults(long segmentBytes, int maxMessageBytes) {
         return TimestampType.values()[(int) valueOf(TopicOption.MESSAGE_TIMESTAMP_TYPE, configs)];
     }
 
+    /** @param configs the topic's validated configuration */
+    public CleanupPolicy cleanupPolicy(Map<String, String> configs) {
+        return CleanupPolicy.ofCode(valueOf(TopicOption.CLEANUP_POLICY, configs));
+    }
+
     /** Returns the defaults of the options that the topic does not set. */
     public SortedMap<String, String> defaultsFor(Map<String, String> configs) {
         SortedMap<String, String> unset = new TreeMap<>();
@@ -47,6 +52,11 @@ public record TopicDefaults(long segmentBytes, int maxMessageBytes) {
             case MAX_MESSAGE_BYTES -> maxMessageBytes;
             case MESSAGE_TIMESTAMP_TYPE -> TimestampType.CREATE_TIME.ordinal();
             case MESSAGE_TIMESTAMP_AFTER_MAX_MS -> HOUR_MS;
+            case CLEANUP_POLICY -> CleanupPolicy.DEFAULT.code();
+            case DELETE_RETENTION_MS -> 24 * HOUR_MS;
+            case MIN_COMPACTION_LAG_MS -> 0;
+            case MAX_COMPACTION_LAG_MS -> Long.MAX_VALUE;
+            case MIN_CLEANABLE_DIRTY_RATIO -> TopicOption.RATIO_SCALE / 2;
         };
     }
 }

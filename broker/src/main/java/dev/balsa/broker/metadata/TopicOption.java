@@ -1,5 +1,6 @@
 package dev.balsa.broker.metadata;
 
+import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -12,7 +13,15 @@ public enum TopicOption {
     SEGMENT_MS("segment.ms", 1, Long.MAX_VALUE, "milliseconds", false),
     MAX_MESSAGE_BYTES("max.message.bytes", 0, 8 << 20, "bytes", true),
     MESSAGE_TIMESTAMP_TYPE("message.timestamp.type", TimestampType.optionValues()),
-    MESSAGE_TIMESTAMP_AFTER_MAX_MS("message.timestamp.after.max.ms", 0, Long.MAX_VALUE, "milliseconds", false);
+    MESSAGE_TIMESTAMP_AFTER_MAX_MS("message.timestamp.after.max.ms", 0, Long.MAX_VALUE, "milliseconds", false),
+    CLEANUP_POLICY("cleanup.policy", CleanupPolicy.VALUES),
+    DELETE_RETENTION_MS("delete.retention.ms", 0, Long.MAX_VALUE, "milliseconds", false),
+    MIN_COMPACTION_LAG_MS("min.compaction.lag.ms", 0, Long.MAX_VALUE, "milliseconds", false),
+    MAX_COMPACTION_LAG_MS("max.compaction.lag.ms", 1, Long.MAX_VALUE, "milliseconds", false),
+    MIN_CLEANABLE_DIRTY_RATIO("min.cleanable.dirty.ratio", 0, 1, "", false);
+
+    /** {@link #parse} multiplies a ratio by this number. */
+    public static final long RATIO_SCALE = 1_000_000_000;
 
     private static final List<String> UNITS = List.of("KiB", "MiB", "GiB");
 
@@ -60,16 +69,32 @@ public enum TopicOption {
         return switch (this) {
             case RETENTION_MS, RETENTION_BYTES, SEGMENT_BYTES, SEGMENT_MS -> FeatureLevel.BASELINE;
             case MAX_MESSAGE_BYTES, MESSAGE_TIMESTAMP_TYPE, MESSAGE_TIMESTAMP_AFTER_MAX_MS -> FeatureLevel.OPERATIONS;
+            case CLEANUP_POLICY,
+                    DELETE_RETENTION_MS,
+                    MIN_COMPACTION_LAG_MS,
+                    MAX_COMPACTION_LAG_MS,
+                    MIN_CLEANABLE_DIRTY_RATIO -> FeatureLevel.COMPACTION;
         };
     }
 
     /** Returns the canonical text of a result of {@link #parse}. */
     public String format(long value) {
+        if (this == MIN_CLEANABLE_DIRTY_RATIO) {
+            return BigDecimal.valueOf(value)
+                    .divide(BigDecimal.valueOf(RATIO_SCALE))
+                    .toPlainString();
+        }
         return choices.isEmpty() ? Long.toString(value) : choices.get((int) value);
     }
 
     /** Describes the valid values. */
     public String range() {
+        if (this == CLEANUP_POLICY) {
+            return "delete, compact, both separated by a comma, or empty";
+        }
+        if (this == MIN_CLEANABLE_DIRTY_RATIO) {
+            return "0 to 1";
+        }
         if (!choices.isEmpty()) {
             return String.join(" or ", choices);
         }
@@ -78,11 +103,14 @@ public enum TopicOption {
     }
 
     /**
-     * @return the number, or the position of a choice
+     * @return the number, the position of a choice, or a ratio times {@link #RATIO_SCALE}
      * @throws IllegalArgumentException if the text is malformed or out of range
      */
     public long parse(String text) {
-        String stripped = text.strip();
+        String stripped = this == CLEANUP_POLICY ? CleanupPolicy.canonical(text) : text.strip();
+        if (this == MIN_CLEANABLE_DIRTY_RATIO) {
+            return parseRatio(stripped);
+        }
         if (!choices.isEmpty()) {
             if (!choices.contains(stripped)) {
                 throw new IllegalArgumentException(TopicName.quoted(stripped) + " is unknown; allowed: " + range());
@@ -110,5 +138,18 @@ public enum TopicOption {
             throw new IllegalArgumentException(TopicName.quoted(stripped) + " is out of range; allowed: " + range());
         }
         return value;
+    }
+
+    private long parseRatio(String text) {
+        double ratio;
+        try {
+            ratio = Double.parseDouble(text);
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException(TopicName.quoted(text) + " is not a number; allowed: " + range(), e);
+        }
+        if (Double.isNaN(ratio) || ratio < min || ratio > max) {
+            throw new IllegalArgumentException(TopicName.quoted(text) + " is out of range; allowed: " + range());
+        }
+        return Math.round(ratio * RATIO_SCALE);
     }
 }

@@ -69,9 +69,14 @@ public enum Metric {
     LOG_FSYNC_DURATION_SECONDS(Type.HISTOGRAM, "Time to write and fsync one journal frame.", "directory"),
     LOG_JOURNAL_WRITTEN_BYTES(Type.COUNTER, "Bytes written to the journal.", "directory"),
     LOG_QUEUED_BYTES(Type.GAUGE, "Bytes submitted to the journal and not yet durable.", "directory"),
-    LOG_SIZE_BYTES(Type.GAUGE, "Size of the segments of this broker's replicas.", "topic"),
+    LOG_SIZE_BYTES(Type.GAUGE, "Size of the segments and compacted files of this broker's replicas.", "topic"),
     LOG_CORRUPT_RANGES(Type.GAUGE, "Unreadable ranges of entries that await repair from a peer."),
     LOG_REPAIRED_RANGES(Type.COUNTER, "Corrupt ranges repaired from peers."),
+    LOG_CLEANER_PASSES(Type.COUNTER, "Compaction passes completed."),
+    LOG_CLEANER_BYTES(
+            Type.COUNTER, "Bytes that compaction has read, written, or copied from other brokers.", "operation"),
+    LOG_CLEANER_BACKLOG_OFFSETS(Type.GAUGE, "Offsets of this broker's replicas that are due for compaction."),
+    LOG_CLEANER_FAILED_REPLICAS(Type.GAUGE, "Replicas whose last compaction attempt failed. The broker retries them."),
     DISK_STATE(Type.GAUGE, "1 for the current state: open, congested, read_only or failed.", "directory", "state"),
     DISK_AVAILABLE_BYTES(Type.GAUGE, "Free space in the file system of a data directory.", "directory"),
     DISK_SIZE_BYTES(Type.GAUGE, "Size of the file system of a data directory.", "directory");

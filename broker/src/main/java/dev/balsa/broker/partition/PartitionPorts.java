@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition;
 
 import dev.balsa.broker.cluster.reassignment.TargetAssignment;
+import dev.balsa.broker.compaction.LogCleaner;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.produce.WallClock;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
@@ -24,4 +25,5 @@ public record PartitionPorts(
         Executor coldReads,
         Function<GroupId, TargetAssignment> targetAssignments,
         Function<GroupId, ProducePolicy> producePolicies,
-        RetentionPorts retention) {}
+        RetentionPorts retention,
+        LogCleaner cleaner) {}

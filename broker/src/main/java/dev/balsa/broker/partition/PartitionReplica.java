@@ -1,10 +1,14 @@
 package dev.balsa.broker.partition;
 
 import dev.balsa.broker.cluster.reassignment.ReassignmentDriver;
+import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.Leadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.compaction.CompactionTrigger;
+import dev.balsa.broker.partition.compaction.ReplicaCompaction;
 import dev.balsa.broker.partition.fetch.CommitWaiter;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
@@ -76,6 +80,7 @@ public final class PartitionReplica implements TransactionParticipant {
     private final RecordDeletion deletion;
     private final LogRetention retention;
     private final SegmentPin pin;
+    private final ReplicaCompaction compaction;
     private final ProducerSnapshots snapshots;
     private final Listener listener = new Listener();
 
@@ -114,10 +119,17 @@ public final class PartitionReplica implements TransactionParticipant {
                 new ReassignmentDriver(group, ports.targetAssignments().apply(group.id()));
         this.control = new ControlPath(group, leadership);
         this.deletion = new RecordDeletion(reads, control);
-        this.retention = new LogRetention(group, log, control, ports.retention());
+        this.retention = new LogRetention(
+                group, log, control, ports.retention(), new CompactionTrigger(group, log, producers, control));
+        this.compaction = new ReplicaCompaction(
+                group,
+                log,
+                producers,
+                ports.cleaner(),
+                ports.retention().policies().apply(group.id()));
         this.pin = new SegmentPin(
                 group, log.maintenance(), new StoredState(), ports.retention().settings());
-        this.snapshots = new ProducerSnapshots(group.id(), producers, ports.producerStates());
+        this.snapshots = new ProducerSnapshots(group.id(), producers, ports.producerStates(), compaction);
     }
 
     public GroupId group() {
@@ -230,6 +242,15 @@ public final class PartitionReplica implements TransactionParticipant {
      * @param done receives the resulting log start offset
      */
     public void deleteRecords(long beforeOffset, LongConsumer done, Consumer<Failure> failed) {
+        CleanupPolicy cleanup = producePolicy().cleanup();
+        if (cleanup.compacts() && !cleanup.deletes()) {
+            failed.accept(Failure.of(
+                    ErrorReason.POLICY_VIOLATION,
+                    "records of " + partition
+                            + " cannot be deleted by offset, because its cleanup.policy is compact; write"
+                            + " tombstones, or set cleanup.policy=compact,delete"));
+            return;
+        }
         group.execute(() -> deletion.delete(beforeOffset, done, failed));
     }
 
@@ -257,6 +278,7 @@ public final class PartitionReplica implements TransactionParticipant {
     }
 
     private void publish() {
+        compaction.update();
         appliedIndex = producers.appliedIndex();
         abortedMemory.set(
                 leadership.isHalted() ? 0 : producers.transactions().aborted().sizeBytes());
@@ -298,6 +320,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 produces.onBecomeLeader();
             }
             publish();
+            compaction.onMembersChanged();
             log.maintenance().setServesReaders(leadership.isLeader());
             ports.leadership()
                     .onLeaderChange(
@@ -337,6 +360,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 produces.onCommitted(entry);
                 control.onCommitted(entry);
                 if (entry.kind() == EntryKind.CONFIGURATION) {
+                    compaction.onMembersChanged();
                     isMember = group.status().configuration().isMember(self);
                 }
                 recordBytes += EntryFrame.recordCount(entry) > 0 ? entry.sizeBytes() : 0;
@@ -354,6 +378,7 @@ public final class PartitionReplica implements TransactionParticipant {
             produces.onSnapshotInstalled(snapshots.takeInstalled());
             saver.onSnapshotInstalled();
             reads.onSnapshotInstalled(snapshot);
+            compaction.onMembersChanged();
             isMember = group.status().configuration().isMember(self);
             publish();
         }
@@ -398,6 +423,7 @@ public final class PartitionReplica implements TransactionParticipant {
             endLeadership();
             produces.onHalt();
             control.onHalt();
+            compaction.onHalt();
             publish();
             ports.leadership().onLeaderChange(group.id(), leadership.term(), leadership.leaderId());
         }

@@ -1,9 +1,14 @@
 package dev.balsa.broker.peer;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.broker.compaction.PrefixChunk;
 import dev.balsa.broker.replica.EntrySource;
+import dev.balsa.log.compaction.CompactedFrames;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.log.entry.StoredEntry;
+import dev.balsa.proto.internal.v1.ReadCompactedRequest;
+import dev.balsa.proto.internal.v1.ReadCompactedResponse;
 import dev.balsa.proto.internal.v1.ReadEntriesRequest;
 import dev.balsa.proto.internal.v1.ReadEntriesResponse;
 import dev.balsa.proto.internal.v1.RepairServiceGrpc;
@@ -12,8 +17,10 @@ import dev.balsa.raft.log.Entry;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Fetches entries from another broker and verifies their checksums and indexes. Blocking. */
@@ -60,6 +67,41 @@ public final class RepairClient implements EntrySource {
             throw new IOException("the peer returned no entries");
         }
         return entries;
+    }
+
+    /** Implements {@link dev.balsa.broker.compaction.PrefixSource}. Unlike {@link #read}, it does not block. */
+    public CompletableFuture<PrefixChunk> readCompacted(int brokerId, GroupId group, long fromOffset, long toOffset) {
+        ReadCompactedRequest request = ReadCompactedRequest.newBuilder()
+                .setClusterId(clusterId)
+                .setGroupId(group.value())
+                .setFromOffset(fromOffset)
+                .setToOffset(toOffset)
+                .build();
+        return channels.call(
+                        brokerId,
+                        RepairServiceGrpc.getReadCompactedMethod(),
+                        request,
+                        TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS))
+                .thenApply(RepairClient::verified);
+    }
+
+    private static PrefixChunk verified(ReadCompactedResponse response) {
+        try {
+            List<StoredEntry> batches =
+                    CompactedFrames.decode(response.getFrames().toByteArray());
+            if (batches.stream().mapToInt(batch -> batch.header().lengthBytes()).sum()
+                    != response.getFrames().size()) {
+                throw new CorruptEntryException("the last frame is truncated");
+            }
+            return new PrefixChunk(
+                    response.getLogStartOffset(),
+                    response.getCleanOffset(),
+                    response.getTombstoneOffset(),
+                    response.getNextOffset(),
+                    batches);
+        } catch (CorruptEntryException e) {
+            throw new UncheckedIOException("the peer returned a corrupt batch", e);
+        }
     }
 
     private static Entry verified(ByteString bytes, long index, long toIndex) throws IOException {

@@ -1,8 +1,12 @@
 package dev.balsa.broker.peer;
 
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.compaction.PrefixChunk;
 import dev.balsa.log.LogDirectories;
+import dev.balsa.log.compaction.CompactedFrames;
 import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.proto.internal.v1.ReadCompactedRequest;
+import dev.balsa.proto.internal.v1.ReadCompactedResponse;
 import dev.balsa.proto.internal.v1.ReadEntriesRequest;
 import dev.balsa.proto.internal.v1.ReadEntriesResponse;
 import dev.balsa.proto.internal.v1.RepairServiceGrpc;
@@ -12,7 +16,7 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 
-/** Serves committed, checksum-verified entries from segments to brokers that repair corrupt copies. */
+/** Serves committed, checksum-verified entries and compacted batches to brokers that lack them or have corrupt copies. */
 public final class RepairService extends RepairServiceGrpc.RepairServiceImplBase {
     private static final int MAX_BYTES = 1 << 20;
 
@@ -27,8 +31,22 @@ public final class RepairService extends RepairServiceGrpc.RepairServiceImplBase
     /** Blocks on disk reads, so it must not run on an event loop. */
     @Override
     public void readEntries(ReadEntriesRequest request, StreamObserver<ReadEntriesResponse> observer) {
+        respond(observer, () -> read(request));
+    }
+
+    /** Blocks like {@link #readEntries}. */
+    @Override
+    public void readCompacted(ReadCompactedRequest request, StreamObserver<ReadCompactedResponse> observer) {
+        respond(observer, () -> read(request));
+    }
+
+    private interface Read<T> {
+        T run() throws IOException;
+    }
+
+    private static <T> void respond(StreamObserver<T> observer, Read<T> read) {
         try {
-            observer.onNext(read(request));
+            observer.onNext(read.run());
             observer.onCompleted();
         } catch (IOException e) {
             observer.onError(Status.UNAVAILABLE
@@ -37,6 +55,27 @@ public final class RepairService extends RepairServiceGrpc.RepairServiceImplBase
         } catch (IllegalArgumentException e) {
             observer.onError(Status.NOT_FOUND.withDescription(e.getMessage()).asRuntimeException());
         }
+    }
+
+    private ReadCompactedResponse read(ReadCompactedRequest request) throws IOException {
+        PartitionLog log = store.log(new GroupId(request.getGroupId()));
+        if (!request.getClusterId().equals(clusterId) || log == null) {
+            throw new IllegalArgumentException(
+                    "no replica of group " + request.getGroupId() + " in cluster " + clusterId);
+        }
+        PrefixChunk chunk = PrefixChunk.read(
+                log.compacted(),
+                log.maintenance().deletedOffset(),
+                request.getFromOffset(),
+                request.getToOffset(),
+                MAX_BYTES);
+        return ReadCompactedResponse.newBuilder()
+                .setLogStartOffset(chunk.startOffset())
+                .setCleanOffset(chunk.cleanOffset())
+                .setTombstoneOffset(chunk.tombstoneOffset())
+                .setNextOffset(chunk.nextOffset())
+                .setFrames(UnsafeByteOperations.unsafeWrap(CompactedFrames.encode(chunk.batches())))
+                .build();
     }
 
     private ReadEntriesResponse read(ReadEntriesRequest request) throws IOException {

@@ -30,7 +30,8 @@ final class ReportMessages {
                 .setCorruptRanges(report.disk().corruptRanges())
                 .setRepairedRanges(report.disk().repairedRanges())
                 .addAllUnreachablePeers(report.unreachablePeers())
-                .addAllDivergences(report.divergences());
+                .addAllDivergences(report.divergences())
+                .addAllCompactionFailures(report.compactionFailures());
         report.replicas()
                 .forEach((group, replica) -> wire.addReplicas(encode(replica).setGroupId(group.value())));
         return wire.build();
@@ -76,6 +77,7 @@ final class ReportMessages {
                         wire.getDiskState(), wire.getDiskStalled(), wire.getCorruptRanges(), wire.getRepairedRanges()),
                 wire.getUnreachablePeersList(),
                 wire.getDivergencesList(),
+                wire.getCompactionFailuresList(),
                 replicas);
     }
 
@@ -129,6 +131,13 @@ final class ReportMessages {
                 .mapToInt(DataDirectoryStatus::getDamagedRanges)
                 .sum();
         return new BrokerReport(
-                self, true, 0, new BrokerReport.Disk(worst.name(), false, corrupt, 0), List.of(), List.of(), replicas);
+                self,
+                true,
+                0,
+                new BrokerReport.Disk(worst.name(), false, corrupt, 0),
+                List.of(),
+                List.of(),
+                List.of(),
+                replicas);
     }
 }

@@ -92,7 +92,9 @@ public final class DirectoryMonitor {
     private void checkCorruption(Collection<CorruptRange> found) {
         Set<CorruptRange> current = new HashSet<>(found);
         for (CorruptRange range : current) {
-            if (!known.contains(range)) {
+            if (!known.contains(range) && range.lastIndex() < range.firstIndex()) {
+                LOG.error("{} cannot be read: {}; it is unavailable until repaired", range.file(), range.cause());
+            } else if (!known.contains(range)) {
                 LOG.error(
                         "{} cannot be read from byte {} to {}, entries {} to {}: {}; the range is unavailable "
                                 + "until repaired from another replica",

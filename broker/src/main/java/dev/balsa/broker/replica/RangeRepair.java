@@ -89,7 +89,7 @@ public final class RangeRepair {
         }
     }
 
-    /** Skips header-only ranges, which the log store repairs itself. */
+    /** Skips segment headers, which the log store repairs itself, and compacted files, which the cleaner replaces. */
     private static @Nullable CorruptRange firstWithEntries(List<CorruptRange> ranges) {
         return ranges.stream()
                 .filter(range -> range.lastIndex() >= range.firstIndex())

@@ -2,6 +2,7 @@ package dev.balsa.broker.retention;
 
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.retention.CompactionPolicy;
 import dev.balsa.log.retention.RetentionPlan;
 import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.core.RaftStatus;
@@ -23,7 +24,22 @@ public final class LogRetention {
     private static final Logger LOG = LoggerFactory.getLogger(LogRetention.class);
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    private static final int MAX_FOLLOW_UPS = 2;
+
+    /** Proposes the control entries of compaction. */
+    @FunctionalInterface
+    public interface Compaction {
+        Compaction NONE = (_, _, _) -> false;
+
+        /**
+         * @param isRolling this check has already appended a roll entry
+         * @return whether it appended anything or needs the roll
+         */
+        boolean check(CompactionPolicy policy, long nowMs, boolean isRolling);
+    }
+
     private final RaftGroup group;
+    private final Compaction compaction;
     private final PartitionLog log;
     private final ControlLog control;
     private final RetentionClock clock;
@@ -37,10 +53,15 @@ public final class LogRetention {
     private boolean isSettled;
     private long checkedNanos;
     private long awaitedIndex;
+
+    /** Checks that are due without waiting for the interval. */
+    private int followUps;
     /** The awaited entry may be truncated in a later term. */
     private int awaitedTerm;
 
-    public LogRetention(RaftGroup group, PartitionLog log, ControlLog control, RetentionPorts ports) {
+    public LogRetention(
+            RaftGroup group, PartitionLog log, ControlLog control, RetentionPorts ports, Compaction compaction) {
+        this.compaction = compaction;
         this.group = group;
         this.log = log;
         this.control = control;
@@ -70,7 +91,7 @@ public final class LogRetention {
         }
         RetentionPolicy current = policy.get().orElse(null);
         boolean isSame = status.term() == checkedTerm && current != null && current.equals(checkedPolicy);
-        if (current == null || (isSame && nowNanos - checkedNanos < checkNanos)) {
+        if (current == null || (isSame && followUps == 0 && nowNanos - checkedNanos < checkNanos)) {
             return;
         }
         checkedPolicy = current;
@@ -92,7 +113,11 @@ public final class LogRetention {
             LOG.info("{}: deleting records before offset {}", group.id(), plan.logStartOffset());
             control.append(EntryKind.LOG_START, ControlPayload.logStart(plan.logStartOffset()));
         }
-        if (plan.rolls() || plan.advancesLogStart()) {
+        boolean compacts =
+                current.compaction() != null && compaction.check(current.compaction(), clock.nowMs(), plan.rolls());
+        // A roll takes effect with the next entry, and the closed segment should not wait a whole interval after that.
+        followUps = compacts ? Math.floorMod(followUps - 1, MAX_FOLLOW_UPS + 1) : 0;
+        if (plan.rolls() || plan.advancesLogStart() || compacts) {
             awaitedIndex = group.status().lastIndex();
             awaitedTerm = group.status().term();
         }

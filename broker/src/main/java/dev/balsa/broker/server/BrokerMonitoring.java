@@ -5,6 +5,7 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.http.BrokerAccess;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metrics.CleanerMetrics;
 import dev.balsa.broker.metrics.ClientMetrics;
 import dev.balsa.broker.metrics.ClusterMetrics;
 import dev.balsa.broker.metrics.GroupMetrics;
@@ -79,6 +80,7 @@ final class BrokerMonitoring {
                 watchdog,
                 requests,
                 storage,
+                new CleanerMetrics(machines.cleaner),
                 new ClientMetrics(layer.memory(), listeners::connections),
                 new ClusterMetrics(
                         context.identity(),

@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.AccessControl;
 import dev.balsa.broker.cluster.session.SessionSettings;
+import dev.balsa.broker.compaction.CleanerSettings;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
@@ -347,6 +348,14 @@ public final class BrokerSettings {
                 new RetentionSettings(config.get(BrokerKeys.RETENTION_CHECK_INTERVAL_MS), defaults.maxPinnedBytes()),
                 new RetentionClock(ports.wallClock()::millis, ports.clock()),
                 new TopicPolicies(metadata, topicDefaults(), metadataRetention())::of);
+    }
+
+    /** The cleaner stops before the free space would make a data directory read-only. */
+    CleanerSettings cleaner(long heapBytes) {
+        return new CleanerSettings(
+                (int) Math.min(config.get(BrokerKeys.CLEANER_BUFFER_BYTES), heapBytes / 4),
+                config.get(BrokerKeys.CLEANER_BYTES_PER_SECOND),
+                store().reserveBytes() * 3 / 4);
     }
 
     /** No time-based retention applies, because the image contains the effect of every metadata record. */

@@ -73,11 +73,13 @@ final class ControlPlane {
                 context.openChannels("forwarded fetches", forwardTo, reconnects),
                 context.openChannels("forwarded group requests", forwardTo, reconnects));
 
+        var repairs = new RepairClient(identity.clusterId(), peerChannels);
+        machines.cleaner.copyFrom(repairs::readCompacted);
         disk = new DiskMonitor(
                 identity.brokerId(),
                 storage.logs(),
                 metadata,
-                new RepairClient(identity.clusterId(), peerChannels),
+                repairs,
                 threads.repairs(),
                 clock,
                 storage.state()::failure,
@@ -119,6 +121,7 @@ final class ControlPlane {
                 disk::stats,
                 session::isReady,
                 node::divergences,
+                () -> machines.cleaner.stats().failures(),
                 BrokerSettings.TICK_MS);
         var inspector = new BrokerInspector(sources, reports, threads.control(), clock);
         health = new HealthChecker(

@@ -6,6 +6,7 @@ import dev.balsa.broker.cluster.leadership.LeadershipTable;
 import dev.balsa.broker.cluster.reassignment.ControllerVoters;
 import dev.balsa.broker.cluster.reassignment.ReassignmentReporter;
 import dev.balsa.broker.cluster.session.ControllerLink;
+import dev.balsa.broker.compaction.LogCleaner;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.ControllerSettings;
@@ -30,6 +31,7 @@ import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
 import dev.balsa.broker.replica.LifecyclePorts;
 import dev.balsa.broker.replica.ReplicaLifecycle;
+import dev.balsa.broker.retention.RetentionClock;
 import dev.balsa.broker.statemachine.RecordEntryFactory;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
@@ -41,11 +43,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ScheduledExecutorService;
 
 /** Starts and owns everything that runs on Raft groups: partitions, coordinators and the controller. */
 final class StateMachines {
     final StoredProducers producers;
     final Replicas replicas;
+    final LogCleaner cleaner;
     final KnownTopics topics;
     final Coordinators coordinators;
     final TransactionCoordinators transactions;
@@ -77,6 +81,7 @@ final class StateMachines {
         producers = new StoredProducers(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
         reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay());
+        cleaner = startCleaner();
         replicas = new Replicas(replication.host, partitionPorts());
         topics = new KnownTopics(storage.loaded());
         coordinators = new Coordinators(replication.host, coordinatorPorts());
@@ -125,7 +130,23 @@ final class StateMachines {
                 context.threads().coldReads(),
                 reassignments::of,
                 group -> ProducePolicy.of(metadata.image(), group, defaults),
-                settings.retention(context.ports(), metadata));
+                settings.retention(context.ports(), metadata),
+                cleaner);
+    }
+
+    private LogCleaner startCleaner() {
+        BrokerPlatform platform = context.ports().platform();
+        ScheduledExecutorService thread = platform.timer("balsa-cleaner");
+        context.resources().onClose("log cleaner thread", () -> BrokerThreads.stop(thread));
+        return context.resources()
+                .add(
+                        "log cleaner",
+                        new LogCleaner(
+                                settings.cleaner(platform.heapBytes()),
+                                thread,
+                                context.clock(),
+                                new RetentionClock(context.wallClock()::millis, context.clock()),
+                                context.ports().seeds()));
     }
 
     private CoordinatorPorts coordinatorPorts() {

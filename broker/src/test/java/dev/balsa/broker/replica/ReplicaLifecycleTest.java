@@ -124,7 +124,8 @@ class ReplicaLifecycleTest {
                             Runnable::run,
                             group -> new NoReassignment(),
                             group -> ReplicaFixture.DEFAULT_POLICY,
-                            new TestRetention().ports(new ManualClock())));
+                            new TestRetention().ports(new ManualClock()),
+                            TestRetention.idleCleaner()));
             Coordinators coordinators = new Coordinators(
                     host,
                     new CoordinatorPorts(

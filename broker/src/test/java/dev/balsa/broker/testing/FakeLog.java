@@ -1,9 +1,12 @@
 package dev.balsa.broker.testing;
 
+import dev.balsa.log.compaction.CompactedLog;
+import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.EntryKind;
@@ -11,11 +14,14 @@ import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
 /** An in-memory log that holds only the entries that a test stores explicitly. */
 public final class FakeLog implements PartitionLog {
+    private final CompactedLog compacted =
+            new CompactedLog(new CrashFs(1), Path.of("/data/topics/fake-0"), new GroupId(1));
     private final GroupDescriptor descriptor;
     private final List<Entry> stored = new ArrayList<>();
     private final FakeLogMaintenance maintenance;
@@ -109,5 +115,10 @@ public final class FakeLog implements PartitionLog {
     @Override
     public FakeLogMaintenance maintenance() {
         return maintenance;
+    }
+
+    @Override
+    public CompactedLog compacted() {
+        return compacted;
     }
 }

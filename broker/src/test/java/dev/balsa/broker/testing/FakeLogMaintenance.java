@@ -4,6 +4,7 @@ import dev.balsa.log.replica.LogMaintenance;
 import dev.balsa.log.retention.RetentionPlan;
 import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.log.segment.CorruptRange;
+import dev.balsa.log.segment.SegmentExtent;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
 import java.util.ArrayList;
@@ -61,6 +62,29 @@ public final class FakeLogMaintenance implements LogMaintenance {
     @Override
     public void setServesReaders(boolean now) {
         servesReaders = now;
+    }
+
+    @Override
+    public long deletedOffset() {
+        return 0;
+    }
+
+    @Override
+    public List<SegmentExtent> segmentExtents() {
+        return List.of();
+    }
+
+    @Override
+    public long segmentOffsetAt(long index) {
+        return 0;
+    }
+
+    @Override
+    public void requireCompacted(long compactedOffset) {}
+
+    @Override
+    public long missingCompactedOffset() {
+        return 0;
     }
 
     @Override

@@ -92,7 +92,8 @@ public final class ReplicaFixture {
                 coldReads::add,
                 group -> new NoReassignment(),
                 group -> policy,
-                retention.ports(clock));
+                retention.ports(clock),
+                TestRetention.idleCleaner());
         replicas = new Replicas(host, ports, maxUncommittedBytes, maxAbortedBytes);
         FakeLog log = new FakeLog(descriptor(new GroupId(1), "orders", 0));
         log.store(stored);

@@ -1,10 +1,13 @@
 package dev.balsa.broker.testing;
 
+import dev.balsa.broker.compaction.CleanerSettings;
+import dev.balsa.broker.compaction.LogCleaner;
 import dev.balsa.broker.retention.RetentionClock;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.broker.retention.RetentionSettings;
 import dev.balsa.log.retention.RetentionPolicy;
 import java.util.Optional;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 
 /** One policy for all partitions, none at first. */
 public final class TestRetention {
@@ -18,5 +21,15 @@ public final class TestRetention {
 
     public RetentionPorts ports(ManualClock clock) {
         return new RetentionPorts(SETTINGS, new RetentionClock(clock::millis, clock), group -> () -> policy);
+    }
+
+    /** A cleaner for partitions that are never compacted. */
+    public static LogCleaner idleCleaner() {
+        return new LogCleaner(
+                new CleanerSettings(1 << 10, 1 << 20, 0),
+                new ScheduledThreadPoolExecutor(0),
+                () -> 0,
+                new RetentionClock(() -> 0, () -> 0),
+                () -> 0);
     }
 }

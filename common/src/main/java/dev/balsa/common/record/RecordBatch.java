@@ -268,6 +268,14 @@ public final class RecordBatch {
         return bytes.slice(HEADER_BYTES, sizeBytes() - HEADER_BYTES).asReadOnlyBuffer();
     }
 
+    /** Like {@link #payload}, but backed by an accessible array. */
+    ByteBuffer payloadInArray() {
+        ByteBuffer payload = bytes.slice(HEADER_BYTES, sizeBytes() - HEADER_BYTES);
+        return payload.hasArray()
+                ? payload
+                : ByteBuffer.allocate(payload.remaining()).put(payload).flip();
+    }
+
     /**
      * Opens a reader that validates records as it iterates. Call {@link #verifyChecksum} first.
      *

@@ -25,6 +25,7 @@ public final class RecordReader implements AutoCloseable {
     private int lastOffsetDelta = -1;
     private int lastSizeBytes;
     private int lastHeaderCount;
+    private boolean lastHasKey;
 
     RecordReader(RecordBatch batch, ByteBuffer payload) throws InvalidBatchException {
         this.batch = batch;
@@ -58,12 +59,32 @@ public final class RecordReader implements AutoCloseable {
     public BatchRecord next() throws InvalidBatchException {
         begin();
         long timestampMs = readTimestampMs();
-        long offset = batch.baseOffset() + readOffsetDelta();
+        readOffsetDelta();
+        return readRest(timestampMs);
+    }
+
+    /**
+     * Returns the next record like {@link #next}, or skips it and returns null if it precedes {@code minOffset}. In a compacted
+     * batch, the offset of a record is not known before it is read.
+     */
+    public @Nullable BatchRecord nextFrom(long minOffset) throws InvalidBatchException {
+        begin();
+        long timestampMs = readTimestampMs();
+        readOffsetDelta();
+        if (lastOffset() >= minOffset) {
+            return readRest(timestampMs);
+        }
+        skipRest();
+        return null;
+    }
+
+    private BatchRecord readRest(long timestampMs) throws InvalidBatchException {
         ByteBuffer key = readBytes();
+        lastHasKey = key != null;
         ByteBuffer value = readBytes();
         List<Header> headers = readHeaders();
         finish();
-        return new BatchRecord(offset, timestampMs, key, value, headers);
+        return new BatchRecord(lastOffset(), timestampMs, key, value, headers);
     }
 
     /**
@@ -75,7 +96,14 @@ public final class RecordReader implements AutoCloseable {
         begin();
         long timestampMs = readTimestampMs();
         readOffsetDelta();
-        skipBytes(readLength());
+        skipRest();
+        return timestampMs;
+    }
+
+    private void skipRest() throws InvalidBatchException {
+        int keyBytes = readLength();
+        lastHasKey = keyBytes >= 0;
+        skipBytes(keyBytes);
         skipBytes(readLength());
         int count = readHeaderCount();
         for (int i = 0; i < count; i++) {
@@ -83,7 +111,11 @@ public final class RecordReader implements AutoCloseable {
             skipBytes(readLength());
         }
         finish();
-        return timestampMs;
+    }
+
+    /** Whether the record that was last read or skipped has a key. */
+    public boolean lastHasKey() {
+        return lastHasKey;
     }
 
     /** The offset of the record that was last read or skipped; before the first, the base offset minus 1. */

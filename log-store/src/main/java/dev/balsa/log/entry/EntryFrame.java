@@ -104,7 +104,7 @@ public final class EntryFrame {
         EntryHeader header = new EntryHeader(
                 frame.length, index, term, EntryKind.DATA, baseOffset, recordCount, crc, appendTimeMs, maxTimestampMs);
         putHeader(frame, header);
-        String mismatch = batchMismatch(header, frame, HEADER_BYTES);
+        String mismatch = batchMismatch(header, frame, HEADER_BYTES, recordCount);
         if (mismatch != null) {
             throw new IllegalArgumentException("batch for entry " + index + ": " + mismatch);
         }
@@ -213,12 +213,23 @@ public final class EntryFrame {
      * @param frameAt where in the array the frame begins
      */
     public static void verifyPayload(EntryHeader header, byte[] bytes, int frameAt) throws CorruptEntryException {
+        verifyPayload(header, bytes, frameAt, header.recordCount());
+    }
+
+    /** Like {@link #verifyPayload}, for a batch from which compaction may have removed all records but one. */
+    public static void verifyCompactedPayload(EntryHeader header, byte[] bytes, int frameAt)
+            throws CorruptEntryException {
+        verifyPayload(header, bytes, frameAt, 1);
+    }
+
+    private static void verifyPayload(EntryHeader header, byte[] bytes, int frameAt, int minRecords)
+            throws CorruptEntryException {
         boolean data = header.kind() == EntryKind.DATA;
         int from = data ? HEADER_BYTES + BATCH_CRC_FROM : HEADER_BYTES;
         if (checksum(bytes, frameAt + from, header.lengthBytes() - from) != header.payloadChecksum()) {
             throw new CorruptEntryException("payload of entry " + header.index() + " does not match its checksum");
         }
-        String mismatch = data ? batchMismatch(header, bytes, frameAt + HEADER_BYTES) : null;
+        String mismatch = data ? batchMismatch(header, bytes, frameAt + HEADER_BYTES, minRecords) : null;
         if (mismatch != null) {
             throw new CorruptEntryException("batch of entry " + header.index() + ": " + mismatch);
         }
@@ -257,7 +268,7 @@ public final class EntryFrame {
     }
 
     /** Describes how the batch at {@code at} contradicts the entry header, or returns null. */
-    private static @Nullable String batchMismatch(EntryHeader header, byte[] bytes, int at) {
+    private static @Nullable String batchMismatch(EntryHeader header, byte[] bytes, int at, int minRecords) {
         int payloadBytes = header.lengthBytes() - HEADER_BYTES;
         int batchLength = (int) INT.get(bytes, at + BATCH_LENGTH_AT);
         if (batchLength != payloadBytes - BATCH_LENGTH_EXCLUDES) {
@@ -278,7 +289,7 @@ public final class EntryFrame {
         int claimed = header.recordCount();
         int records = (int) INT.get(bytes, at + BATCH_RECORD_COUNT_AT);
         int lastOffsetDelta = (int) INT.get(bytes, at + BATCH_LAST_OFFSET_DELTA_AT);
-        if (records != claimed || lastOffsetDelta != claimed - 1) {
+        if (records < minRecords || records > claimed || lastOffsetDelta != claimed - 1) {
             return "has " + records + " records up to offset delta " + lastOffsetDelta + ", its entry's header claims "
                     + claimed;
         }

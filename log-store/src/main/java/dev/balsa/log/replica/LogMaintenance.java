@@ -3,6 +3,7 @@ package dev.balsa.log.replica;
 import dev.balsa.log.retention.RetentionPlan;
 import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.log.segment.CorruptRange;
+import dev.balsa.log.segment.SegmentExtent;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
 import java.io.IOException;
@@ -58,4 +59,22 @@ public interface LogMaintenance {
 
     /** The snapshot metadata at the local log start, as sent in InstallSnapshot. */
     SnapshotMetadata snapshotMetadata();
+
+    /** The log start offset that the stored control entries have set. Unlike {@link PartitionLog#startOffset}, independent of local files. */
+    long deletedOffset();
+
+    /** Describes all segments, oldest first, the active one last. Does no I/O. */
+    List<SegmentExtent> segmentExtents();
+
+    /** Returns an offset below which all segments end before this Raft index. Does no I/O. */
+    long segmentOffsetAt(long index);
+
+    /**
+     * Declares that the partition has been compacted. From then on, records above the log start offset that precede the first
+     * segment or {@code compactedOffset} count as {@link #corruption} unless the compacted prefix covers them.
+     */
+    void requireCompacted(long compactedOffset);
+
+    /** The offset up to which the compacted prefix is {@link #requireCompacted required} but missing, or 0. */
+    long missingCompactedOffset();
 }

@@ -1,5 +1,6 @@
 package dev.balsa.log.replica;
 
+import dev.balsa.log.compaction.CompactedLog;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.raft.runtime.GroupLog;
 import java.io.IOException;
@@ -18,7 +19,8 @@ public interface PartitionLog extends GroupLog {
     /**
      * Reads from segments, starting with the entry that contains {@code offset}: up to {@code maxBytes} but at least
      * one entry, including control entries. Data below the log start stays readable until deleted. The result is empty
-     * at or beyond {@link #storedOffset}; close it to recycle its buffers. Blocks; thread-safe.
+     * at or beyond {@link #storedOffset}, and if the compacted prefix has no record from {@code offset} to its end;
+     * close it to recycle its buffers. Blocks; thread-safe.
      *
      * @throws IOException if the range is unreadable or corrupt
      */
@@ -29,6 +31,9 @@ public interface PartitionLog extends GroupLog {
      * timestamp, or -1. Blocks; thread-safe.
      */
     long offsetForTimestamp(long timestampMs, long fromOffset) throws IOException;
+
+    /** The compacted prefix, which {@link #readFromOffset} and {@link #offsetForTimestamp} use below its end. Thread-safe. */
+    CompactedLog compacted();
 
     LogMaintenance maintenance();
 }

@@ -1,11 +1,14 @@
 package dev.balsa.log.replica;
 
+import dev.balsa.log.compaction.CompactedLog;
+import dev.balsa.log.compaction.CompactedPrefix;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.retention.RetentionPlan;
 import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.log.segment.LogPrefix;
+import dev.balsa.log.segment.SegmentExtent;
 import dev.balsa.log.segment.SegmentedLog;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
@@ -16,6 +19,7 @@ import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.LogJournal;
 import dev.balsa.raft.runtime.WriterListener;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -48,6 +52,7 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     final GroupDescriptor descriptor;
     final EntryTail tail;
     final Host host;
+    final CompactedLog compacted;
 
     private final SubmitState submitState;
     private final JournalState journalState;
@@ -67,11 +72,15 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     volatile long storedIndex;
     volatile long storedOffset;
     private volatile boolean dropped;
+    private boolean isScrubbingPrefix;
 
     // Written by several threads.
     volatile CheckpointedLog checkpointed;
     volatile long retainedFromIndex = Long.MAX_VALUE;
     private volatile boolean servesReaders = true;
+
+    /** -1 unless the partition has been compacted. */
+    private volatile long requiredCompactedOffset = -1;
 
     /** A log reset (snapshot install) that is durable in the journal but not yet applied to the segments. */
     final AtomicReference<@Nullable LogPrefix> pendingReset = new AtomicReference<>();
@@ -94,6 +103,7 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     public ReplicaLog(
             GroupDescriptor descriptor,
             SegmentedLog segments,
+            CompactedLog compacted,
             EntryTail tail,
             RecoveredLog recovered,
             long neededLsn,
@@ -101,6 +111,7 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
             Host host) {
         this.descriptor = descriptor;
         this.segments = segments;
+        this.compacted = compacted;
         this.tail = tail;
         this.host = host;
         this.recovered = recovered;
@@ -112,6 +123,8 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
         this.submitState = new SubmitState(this, recovered);
         this.journalState = new JournalState(this, recovered);
         this.segmentState = new SegmentState(this, recovered);
+        // A longer prefix may allow segments to be deleted.
+        compacted.setListener(() -> host.onCommitAdvanced(this));
     }
 
     public SubmitState submitState() {
@@ -205,7 +218,10 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     @Override
     public DiskState diskState() {
         DiskState disk = host.disk();
-        return segments.corruption().isEmpty() && !corruptionSuspected
+        return segments.corruption().isEmpty()
+                        && !corruptionSuspected
+                        && !compacted.isCorrupt()
+                        && missingCompactedOffset() == 0
                 ? disk
                 : new DiskState(disk.capacity(), true, disk.isSlow());
     }
@@ -213,7 +229,49 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     @Override
     public long startOffset() {
         SegmentedLog log = segments;
-        return Math.max(log.startOffset(), Math.min(log.control().logStartOffset(), storedOffset));
+        // Read first: segments are deleted only after the prefix that replaces them is visible.
+        long segmentsOffset = log.startOffset();
+        CompactedPrefix prefix = compacted.prefix();
+        boolean hasPrefix = prefix.endOffset() > 0 && prefix.endOffset() >= segmentsOffset;
+        // Missing records are unreadable, not deleted.
+        long firstOffset = hasPrefix || missingCompactedOffset() > 0 ? prefix.startOffset() : segmentsOffset;
+        return Math.max(firstOffset, Math.min(log.control().logStartOffset(), storedOffset));
+    }
+
+    @Override
+    public CompactedLog compacted() {
+        return compacted;
+    }
+
+    @Override
+    public void requireCompacted(long compactedOffset) {
+        requiredCompactedOffset = compactedOffset;
+    }
+
+    @Override
+    public long missingCompactedOffset() {
+        long requiredOffset = requiredCompactedOffset;
+        if (requiredOffset < 0) {
+            return 0;
+        }
+        SegmentedLog log = segments;
+        long neededOffset = Math.max(requiredOffset, log.startOffset());
+        return neededOffset > Math.max(compacted.endOffset(), log.control().logStartOffset()) ? neededOffset : 0;
+    }
+
+    @Override
+    public long deletedOffset() {
+        return segments.control().logStartOffset();
+    }
+
+    @Override
+    public List<SegmentExtent> segmentExtents() {
+        return segments.extents();
+    }
+
+    @Override
+    public long segmentOffsetAt(long index) {
+        return segments.segmentOffsetAt(index);
     }
 
     @Override
@@ -224,7 +282,22 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     @Override
     public RetentionPlan retention(RetentionPolicy policy, long nowMs) {
         SegmentedLog log = segments;
-        return RetentionPlan.of(log.extents(), policy, startOffset(), log.effectiveSegmentBytes(), nowMs);
+        List<SegmentExtent> extents = missingCompactedOffset() > 0 ? List.of() : withPrefix(log.extents());
+        return RetentionPlan.of(extents, policy, startOffset(), log.effectiveSegmentBytes(), nowMs);
+    }
+
+    /** Substitutes the compacted prefix for the closed segments that it covers. */
+    private List<SegmentExtent> withPrefix(List<SegmentExtent> extents) {
+        CompactedPrefix prefix = compacted.prefix();
+        if (extents.isEmpty() || prefix.endOffset() <= startOffset()) {
+            return extents;
+        }
+        List<SegmentExtent> all = new ArrayList<>(prefix.extents());
+        extents.subList(0, extents.size() - 1).stream()
+                .filter(extent -> extent.nextOffset() > prefix.endOffset())
+                .forEach(all::add);
+        all.add(extents.getLast());
+        return all;
     }
 
     @Override
@@ -240,23 +313,54 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
 
     @Override
     public long sizeBytes() {
-        return segments.sizeBytes();
+        return segments.sizeBytes() + compacted.prefix().sizeBytes();
     }
 
     @Override
     public long bytesPendingDeletion() {
-        return segments.bytesBefore(startOffset());
+        return segments.bytesBefore(Math.max(startOffset(), compacted.endOffset()));
     }
 
     @Override
     public List<CorruptRange> corruption() {
-        return segments.corruption();
+        long missingOffset = missingCompactedOffset();
+        if (missingOffset == 0 && !compacted.isCorrupt()) {
+            return segments.corruption();
+        }
+        List<CorruptRange> all = new ArrayList<>(segments.corruption());
+        all.addAll(compacted.corruption());
+        if (missingOffset > 0) {
+            all.add(new CorruptRange(
+                    compacted.manifestPath(),
+                    0,
+                    0,
+                    1,
+                    0,
+                    "the compacted records before offset " + missingOffset + " are missing"));
+        }
+        return all;
     }
 
     @Override
     public void requestScrub() {
         corruptionSuspected = true;
         host.requestScrub(this);
+    }
+
+    /** Verifies the next chunk of the segments, then of the compacted prefix. Returns the bytes read, 0 at the end of a pass. */
+    public long scrub(int maxBytes) throws IOException {
+        long bytes = isScrubbingPrefix ? 0 : segments.scrub(maxBytes);
+        if (bytes == 0) {
+            bytes = compacted.scrub(maxBytes);
+            isScrubbingPrefix = bytes > 0;
+        }
+        return bytes;
+    }
+
+    public void restartScrub() {
+        isScrubbingPrefix = false;
+        segments.restartScrub();
+        compacted.restartScrub();
     }
 
     /** Called after a full scrub; its findings are in {@link #corruption}. */
@@ -286,12 +390,38 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
 
     @Override
     public StoredEntries readFromOffset(long offset, int maxBytes) throws IOException {
-        return read(() -> segments.readFromOffset(offset, maxBytes));
+        return read(() -> {
+            if (offset < compacted.endOffset()) {
+                return StoredEntries.of(compacted.read(offset, maxBytes));
+            }
+            requireNotMissing(offset);
+            return segments.readFromOffset(offset, maxBytes);
+        });
     }
 
     @Override
     public long offsetForTimestamp(long timestampMs, long fromOffset) throws IOException {
-        return read(() -> segments.offsetForTimestamp(timestampMs, fromOffset));
+        return read(() -> {
+            requireNotMissing(fromOffset);
+            while (true) {
+                long compactedOffset = compacted.endOffset();
+                long found = compacted.offsetForTimestamp(timestampMs, fromOffset);
+                if (found < 0) {
+                    found = segments.offsetForTimestamp(timestampMs, Math.max(fromOffset, compactedOffset));
+                }
+                // Otherwise the match may have moved from a segment to the prefix between the two searches.
+                if (compactedOffset == compacted.endOffset()) {
+                    return found;
+                }
+            }
+        });
+    }
+
+    /** The segments may still have such records, but the ranges of their aborted transactions are gone. */
+    private void requireNotMissing(long offset) throws IOException {
+        if (offset < missingCompactedOffset()) {
+            throw new IOException("the compacted records of " + this + " from offset " + offset + " on are missing");
+        }
     }
 
     private interface Read<T> {

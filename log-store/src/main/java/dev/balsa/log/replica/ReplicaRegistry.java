@@ -1,5 +1,6 @@
 package dev.balsa.log.replica;
 
+import dev.balsa.log.compaction.CompactedLog;
 import dev.balsa.log.directory.MetaFile;
 import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileIo;
@@ -102,6 +103,7 @@ public final class ReplicaRegistry {
         return new ReplicaLog(
                 descriptor,
                 segments,
+                new CompactedLog(io, directory, descriptor.group()),
                 new EntryTail(tailBytes),
                 RecoveredLog.empty(descriptor.initialConfiguration()),
                 Long.MAX_VALUE,
@@ -149,6 +151,7 @@ public final class ReplicaRegistry {
     public void delete(ReplicaLog group) throws IOException {
         GroupId id = group.descriptor().group();
         group.segments().close();
+        group.compacted().close();
         group.tail().clear();
         layout.removeDirectory(io, layout.group(group.descriptor()), id);
         droppedGroups.remove(id);

@@ -85,14 +85,16 @@ public final class SegmentState {
             return false;
         }
         CheckpointedLog bounds = log.checkpointed;
-        return log.segments.retire(bounds.logStartOffset(), log.retainedFromIndex, bounds.baseOffset());
+        long startOffset = Math.max(bounds.logStartOffset(), log.compacted.endOffset());
+        return log.segments.retire(startOffset, log.retainedFromIndex, bounds.baseOffset());
     }
 
     /** Whether a newer checkpoint of this group would allow segments to be deleted. */
     public boolean awaitsCheckpointToRetire() {
         SegmentedLog current = log.segments;
         return log.recovered == null
-                && current.awaitsCheckpointToRetire(current.control().logStartOffset(), log.retainedFromIndex);
+                && current.awaitsCheckpointToRetire(
+                        Math.max(current.control().logStartOffset(), log.compacted.endOffset()), log.retainedFromIndex);
     }
 
     /** Bytes appended to the segments since their last fsync. */

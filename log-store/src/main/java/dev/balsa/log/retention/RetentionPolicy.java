@@ -1,5 +1,7 @@
 package dev.balsa.log.retention;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * A topic's retention and segment rolling settings.
  *
@@ -7,8 +9,14 @@ package dev.balsa.log.retention;
  * @param retentionBytes the oldest segments may be deleted while at least this many bytes remain; -1 for unlimited
  * @param segmentBytes a segment rolls before it would exceed this size
  * @param segmentMs a segment rolls when its first entry reaches this age
+ * @param compaction null unless the topic is compacted
  */
-public record RetentionPolicy(long retentionMs, long retentionBytes, long segmentBytes, long segmentMs) {
+public record RetentionPolicy(
+        long retentionMs,
+        long retentionBytes,
+        long segmentBytes,
+        long segmentMs,
+        @Nullable CompactionPolicy compaction) {
     public static final long UNLIMITED = -1;
 
     public RetentionPolicy {
@@ -16,5 +24,10 @@ public record RetentionPolicy(long retentionMs, long retentionBytes, long segmen
             throw new IllegalArgumentException("retention out of range: " + retentionMs + " ms, " + retentionBytes
                     + " bytes, segments of " + segmentBytes + " bytes, " + segmentMs + " ms");
         }
+    }
+
+    /** The policy of a log that is not compacted. */
+    public RetentionPolicy(long retentionMs, long retentionBytes, long segmentBytes, long segmentMs) {
+        this(retentionMs, retentionBytes, segmentBytes, segmentMs, null);
     }
 }

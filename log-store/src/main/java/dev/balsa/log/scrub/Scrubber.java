@@ -113,7 +113,7 @@ public final class Scrubber {
             pass.remove(group);
             pass.addFirst(group);
             if (!group.isDropped() && group.pendingReset() == null) {
-                group.segments().restartScrub();
+                group.restartScrub();
             }
             nextNanos = nowNanos;
         }
@@ -150,7 +150,7 @@ public final class Scrubber {
             return 0;
         }
         try {
-            return group.segments().scrub(STEP_BYTES);
+            return group.scrub(STEP_BYTES);
         } finally {
             trackCorruption(group);
         }

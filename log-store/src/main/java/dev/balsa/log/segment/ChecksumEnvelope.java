@@ -14,7 +14,7 @@ import java.util.zip.CRC32C;
  * 20 body
  * </pre>
  */
-final class ChecksumEnvelope {
+public final class ChecksumEnvelope {
     static final int PREFIX_BYTES = 20;
 
     private static final int LENGTH_AT = 8;
@@ -24,12 +24,12 @@ final class ChecksumEnvelope {
     private ChecksumEnvelope() {}
 
     /** A buffer for a body of this size, positioned at it; {@link #seal} completes it. */
-    static ByteBuffer allocate(int bodyBytes) {
+    public static ByteBuffer allocate(int bodyBytes) {
         return ByteBuffer.allocate(PREFIX_BYTES + bodyBytes).position(PREFIX_BYTES);
     }
 
     /** Fills in the prefix of a buffer whose body is complete. */
-    static ByteBuffer seal(ByteBuffer sealed, long magic, int version) {
+    public static ByteBuffer seal(ByteBuffer sealed, long magic, int version) {
         if (sealed.hasRemaining()) {
             throw new IllegalStateException(sealed.remaining() + " bytes of the body are missing");
         }
@@ -46,7 +46,7 @@ final class ChecksumEnvelope {
     }
 
     /** Verifies that {@code bytes} is exactly one envelope and returns its body. */
-    static ByteBuffer open(ByteBuffer bytes, long magic, int version) throws CorruptMetadataException {
+    public static ByteBuffer open(ByteBuffer bytes, long magic, int version) throws CorruptMetadataException {
         ByteBuffer sealed = bytes.slice();
         int length = claimedLength(sealed);
         if (sealed.getLong(0) != magic) {
@@ -65,7 +65,7 @@ final class ChecksumEnvelope {
     }
 
     /** The magic number of eight letters. */
-    static long magic(String letters) {
+    public static long magic(String letters) {
         long magic = 0;
         for (int i = 0; i < Long.BYTES; i++) {
             magic = magic << Byte.SIZE | letters.charAt(i);

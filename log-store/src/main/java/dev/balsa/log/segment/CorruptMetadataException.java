@@ -3,7 +3,7 @@ package dev.balsa.log.segment;
 import java.io.IOException;
 
 /** Signals a corrupt segment header, index or manifest. Never leaves the package, since these can be rebuilt. */
-final class CorruptMetadataException extends IOException {
+public final class CorruptMetadataException extends IOException {
     private static final long serialVersionUID = 1L;
 
     CorruptMetadataException(String message) {

@@ -280,6 +280,14 @@ public final class SegmentedLog implements AutoCloseable {
         return view.extents();
     }
 
+    /** Base offset of the segment that holds or will hold this index; 0 if the index precedes the log. */
+    public long segmentOffsetAt(long index) {
+        LogView current = view;
+        return current.size() == 0 || index <= current.prefix().previous().index()
+                ? 0
+                : current.segmentForIndex(index).header().baseOffset();
+    }
+
     /** Total size of the closed segments entirely below this offset. */
     public long bytesBefore(long offset) {
         return view.bytesBefore(offset);

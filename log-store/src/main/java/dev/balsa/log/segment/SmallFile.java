@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /** Files that are read and replaced as a whole: index and manifest. */
-final class SmallFile {
+public final class SmallFile {
     private SmallFile() {}
 
     /**
@@ -25,7 +25,7 @@ final class SmallFile {
     }
 
     /** Reads the whole file, rejecting one larger than {@code maxBytes}. */
-    static ByteBuffer read(FileIo io, Path path, int maxBytes) throws IOException {
+    public static ByteBuffer read(FileIo io, Path path, int maxBytes) throws IOException {
         try (FileHandle file = io.open(path)) {
             long size = file.size();
             if (size > maxBytes) {

@@ -108,7 +108,7 @@ final class Mutants {
                     LOG + "replica/SegmentState.java",
                     HistoryProbe.class,
                     List.of(new Edit(
-                            "bounds.logStartOffset(), log.retainedFromIndex, bounds.baseOffset()",
+                            "startOffset, log.retainedFromIndex, bounds.baseOffset()",
                             "log.segments.control().logStartOffset(), log.retainedFromIndex, Long.MAX_VALUE"))),
             new Mutant(
                     "term-lost-on-log-reset",

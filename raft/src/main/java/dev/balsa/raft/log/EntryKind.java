@@ -10,7 +10,8 @@ public enum EntryKind {
     CONFIGURATION(3),
     ROLL(4),
     LOG_START(5),
-    MARKER(6);
+    MARKER(6),
+    COMPACT(7);
 
     private final int code;
 
@@ -31,6 +32,7 @@ public enum EntryKind {
             case 4 -> ROLL;
             case 5 -> LOG_START;
             case 6 -> MARKER;
+            case 7 -> COMPACT;
             default -> throw new IllegalArgumentException("unknown entry kind " + code);
         };
     }

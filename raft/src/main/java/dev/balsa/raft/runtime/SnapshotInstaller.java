@@ -100,7 +100,16 @@ final class SnapshotInstaller {
 
     private void onStaged(Effects.StageSnapshot staging) {
         toStage.removeFirstOccurrence(staging);
-        group.step(new Input.SnapshotStaged(staging.stagingId(), staging.chunk().end()));
+        Input staged =
+                new Input.SnapshotStaged(staging.stagingId(), staging.chunk().end());
+        GroupSnapshots snapshots = group.snapshots();
+        // The core ignores the input if another transfer has begun meanwhile.
+        boolean isFetching = snapshots != null
+                && staging.chunk().isLast()
+                && snapshots.fetchFiles(() -> group.execute(() -> group.step(staged)));
+        if (!isFetching) {
+            group.step(staged);
+        }
     }
 
     private void install(SnapshotMetadata snapshot) {

@@ -39,6 +39,7 @@ public final class BrokerInspector {
      *
      * @param ready supplies {@link BrokerReport#ready}
      * @param divergences supplies {@link BrokerReport#divergences}
+     * @param compactionFailures supplies {@link BrokerReport#compactionFailures}
      * @param tickMs the length of a Raft tick in milliseconds
      */
     public record Sources(
@@ -50,6 +51,7 @@ public final class BrokerInspector {
             Supplier<DiskStats> stats,
             BooleanSupplier ready,
             Supplier<List<String>> divergences,
+            Supplier<List<String>> compactionFailures,
             long tickMs) {}
 
     private final Sources sources;
@@ -148,6 +150,7 @@ public final class BrokerInspector {
                     new BrokerReport.Disk(stats.health(), stalled, stats.corruptRanges(), stats.repairedRanges()),
                     pings.keySet().stream().filter(this::isUnreachable).toList(),
                     sources.divergences().get(),
+                    sources.compactionFailures().get(),
                     replicas);
         }
     }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param metadataVersion the metadata log index that it had applied when the check started
  * @param unreachablePeers ids of the brokers that it cannot reach
  * @param divergences one message for each unresolved conflict between its data and the cluster's
+ * @param compactionFailures the partition and cause for each replica that cannot be compacted
  */
 public record BrokerReport(
         ReplicaId self,
@@ -21,6 +22,7 @@ public record BrokerReport(
         Disk disk,
         List<Integer> unreachablePeers,
         List<String> divergences,
+        List<String> compactionFailures,
         Map<GroupId, Replica> replicas) {
     /** The value of an index, offset, duration or broker id that is not known. */
     public static final int UNKNOWN = -1;

@@ -56,6 +56,7 @@ public record ClusterHealth(
         DISK_STALLED,
         DISK_CORRUPT,
         DIVERGED,
+        COMPACTION_FAILED,
         LEADERLESS,
         UNDER_REPLICATED
     }

@@ -39,6 +39,14 @@ final class ProblemList {
         }
         report.divergences().forEach(message -> add(Kind.DIVERGED, id, "broker " + id + " has diverged: " + message));
 
+        List<String> failures = report.compactionFailures();
+        if (!failures.isEmpty()) {
+            add(
+                    Kind.COMPACTION_FAILED,
+                    id,
+                    "broker " + id + " cannot compact " + failures.size()
+                            + " replicas and keeps retrying; see its log. The first is " + failures.getFirst());
+        }
         BrokerReport.Disk disk = report.disk();
         String subject = "the disk of broker " + id;
         if (disk.state().equals(StoreHealth.READ_ONLY.name())) {

@@ -125,7 +125,9 @@ public final class ReadPath {
         long nextOffset = AppendState.after(snapshot).nextOffset();
         highWatermark = Math.max(highWatermark, nextOffset);
         // Advance the start now, since the segments are reset asynchronously.
-        committedStartOffset = Math.max(committedStartOffset, nextOffset);
+        if (log.compacted().endOffset() < nextOffset) {
+            committedStartOffset = Math.max(committedStartOffset, nextOffset);
+        }
         recent.clear();
     }
 
@@ -166,10 +168,11 @@ public final class ReadPath {
                 || (request.maxBytes() <= 0 && !request.minOneBatch())) {
             complete(request, StoredEntries.NONE);
         } else {
-            List<StoredEntry> entries = fromMemory(request);
+            // Memory may hold aborted batches that the compacted prefix omits, and whose ranges are gone.
+            List<StoredEntry> entries = isCompacted(request) ? List.of() : fromMemory(request);
             if (!entries.isEmpty()) {
                 complete(request, StoredEntries.of(entries));
-            } else if (request.offset() < log.storedOffset()) {
+            } else if (isCompacted(request) || request.offset() < log.storedOffset()) {
                 readCold(request);
             } else {
                 LOG.error(
@@ -234,6 +237,11 @@ public final class ReadPath {
 
     // Reading
 
+    private boolean isCompacted(ReadRequest request) {
+        return request.offset()
+                < Math.max(log.compacted().endOffset(), producers.compaction().compactedOffset());
+    }
+
     /** Returns cached entries starting with the one that contains the offset, or none if it is not cached. */
     private List<StoredEntry> fromMemory(ReadRequest request) {
         long index = recent.indexOf(request.offset());
@@ -255,30 +263,55 @@ public final class ReadPath {
 
     private void readCold(ReadRequest request) {
         int scanBytes = scanBytes(request);
+        long compactedOffset = log.compacted().endOffset();
         inBackground(
                 () -> {
                     StoredEntries entries = log.readFromOffset(request.offset(), scanBytes);
-                    group.execute(() -> onColdRead(request, entries));
+                    group.execute(() -> onColdRead(request, entries, compactedOffset));
                 },
                 problem -> {
                     // Retention may have deleted the segment meanwhile, which is not corruption.
                     Failure rejection = checkReadable(request);
-                    fail(request, rejection == null ? unreadable(problem) : rejection);
+                    if (rejection == null && wasCompactedSince(request, compactedOffset)) {
+                        read(request);
+                    } else {
+                        fail(request, rejection == null ? unreadable(problem) : rejection);
+                    }
                 },
                 failure -> fail(request, failure));
     }
 
     /** Checks again, because the process may have been paused during the read. */
-    private void onColdRead(ReadRequest request, StoredEntries entries) {
+    private void onColdRead(ReadRequest request, StoredEntries entries, long compactedOffset) {
         Failure rejection = checkReadable(request);
         if (rejection != null) {
             fail(request, rejection);
+        } else if (wasCompactedSince(request, compactedOffset)) {
+            entries.close();
+            read(request);
+        } else if (entries.list().isEmpty()) {
+            // Compaction has removed every record from the offset to the end of the prefix.
+            complete(
+                    request,
+                    entries,
+                    Math.max(request.offset(), Math.min(compactedOffset, endOffset(request.isolation()))));
         } else {
             complete(request, entries);
         }
     }
 
+    /** Whether the read may have used a segment that the compacted prefix has replaced meanwhile. */
+    private boolean wasCompactedSince(ReadRequest request, long compactedOffset) {
+        return request.offset() >= compactedOffset
+                && request.offset() < log.compacted().endOffset();
+    }
+
     private void complete(ReadRequest request, StoredEntries entries) {
+        complete(request, entries, request.offset());
+    }
+
+    /** @param minNextOffset no record lies between the requested offset and this one */
+    private void complete(ReadRequest request, StoredEntries entries, long minNextOffset) {
         long endOffset = endOffset(request.isolation());
         AbortedBatches aborted = mayMeetAborted(request) && !entries.list().isEmpty()
                 ? producers
@@ -290,7 +323,7 @@ public final class ReadPath {
                 : AbortedBatches.NONE;
         List<ByteBuffer> batches = new ArrayList<>();
         long sizeBytes = 0;
-        long nextOffset = request.offset();
+        long nextOffset = minNextOffset;
         for (StoredEntry entry : entries.list()) {
             long entryEnd = entry.header().nextOffset();
             if (entry.header().kind() != EntryKind.DATA || entryEnd <= request.offset()) {

@@ -65,7 +65,7 @@ public final class BatchValidator {
             RecordBatch batch = received.hasLogAppendTime() || received.hasUnusedAttributes()
                     ? withCreateTime(received, received.maxTimestampMs())
                     : received;
-            long maxTimestampMs = scanRecords(batch);
+            long maxTimestampMs = scanRecords(batch, policy.cleanup().compacts());
             checkTimestamp(maxTimestampMs, policy);
             // Time lookups rely on this field, and kafkajs 2.2.4 writes it too low if only some records have a
             // timestamp.
@@ -88,12 +88,17 @@ public final class BatchValidator {
     }
 
     /** Returns the largest timestamp. */
-    private long scanRecords(RecordBatch batch) throws InvalidBatchException, FailureException {
+    private long scanRecords(RecordBatch batch, boolean needsKeys) throws InvalidBatchException, FailureException {
         byte[] window = batch.isCompressed() ? takeWindow() : NO_WINDOW;
         try (RecordReader reader = decompressor.stream(batch, window)) {
             long largestMs = RecordBatch.NO_TIMESTAMP;
             while (reader.hasNext()) {
                 largestMs = Math.max(largestMs, reader.skip());
+                if (needsKeys && !reader.lastHasKey()) {
+                    throw invalid("record " + (reader.lastOffset() - batch.baseOffset())
+                            + " of the batch has no key, which a compacted topic requires; nothing was written, give every"
+                            + " record a key or set cleanup.policy=delete");
+                }
                 if (reader.lastHeaderCount() > MAX_HEADERS) {
                     throw invalid("a record has " + reader.lastHeaderCount() + " headers; send at most " + MAX_HEADERS);
                 }

@@ -241,6 +241,8 @@ public final class ProducePath {
         if (marker != null) {
             producers.apply(marker, entry.index(), appendTimeMs, EntryFrame.nextOffset(entry));
             gate.onCommitted(marker.producerId(), entry.index());
+        } else if (entry.kind() == EntryKind.COMPACT) {
+            producers.applyCompaction(entry);
         } else if (entry.kind() == EntryKind.LOG_START) {
             producers.applyLogStart(entry.index(), appendTimeMs, ControlPayload.logStart(entry));
         } else {

@@ -2,6 +2,7 @@ package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -17,8 +18,15 @@ import java.util.Map;
  *
  * @param maxBatchBytes {@code max.message.bytes}, after compression
  * @param maxTimestampAheadMs {@code message.timestamp.after.max.ms}; applies to CreateTime only
+ * @param cleanup {@code cleanup.policy}; records of a compacted topic need a key
  */
-public record ProducePolicy(int maxBatchBytes, TimestampType timestampType, long maxTimestampAheadMs) {
+public record ProducePolicy(
+        int maxBatchBytes, TimestampType timestampType, long maxTimestampAheadMs, CleanupPolicy cleanup) {
+    /** The policy of a topic that is not compacted. */
+    public ProducePolicy(int maxBatchBytes, TimestampType timestampType, long maxTimestampAheadMs) {
+        this(maxBatchBytes, timestampType, maxTimestampAheadMs, new CleanupPolicy(true, false));
+    }
+
     /** Returns the policy of a group's topic, or the defaults if the topic was deleted. */
     public static ProducePolicy of(MetadataImage image, GroupId group, TopicDefaults defaults) {
         PartitionAssignment assignment = image.partition(group);
@@ -30,7 +38,8 @@ public record ProducePolicy(int maxBatchBytes, TimestampType timestampType, long
                 // Below this level the option cannot be raised, and older leaders have no limit.
                 image.featureLevel() < FeatureLevel.OPERATIONS
                         ? Long.MAX_VALUE
-                        : defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_AFTER_MAX_MS, configs));
+                        : defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_AFTER_MAX_MS, configs),
+                defaults.cleanupPolicy(configs));
     }
 
     /** Returns the error for a batch above the topic's limit. */

@@ -1,6 +1,8 @@
 package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.raft.log.Entry;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -26,6 +28,8 @@ public final class CommittedProducers {
     private CommittedTransactions transactions;
     private long appliedIndex;
     private long lastAppendTimeMs;
+    private CompactionState compaction = CompactionState.NONE;
+    private boolean isCompactionChanged;
 
     public CommittedProducers(int maxProducers, long expiryMs, ProducerStateStore.Saved saved) {
         this.maxProducers = maxProducers;
@@ -44,6 +48,7 @@ public final class CommittedProducers {
 
     private void load(ProducerStateStore.Saved saved) {
         appliedIndex = saved.appliedIndex();
+        compaction = saved.compaction();
         saved.producers().stream()
                 .sorted(Comparator.comparingLong(state -> state.last().index()))
                 .forEach(state -> {
@@ -73,7 +78,8 @@ public final class CommittedProducers {
                 appliedIndex,
                 List.copyOf(producers.values()),
                 transactions.all(),
-                transactions.aborted().all());
+                transactions.aborted().all(),
+                compaction);
     }
 
     /** Applies an entry without a producer id, which only advances the index and time. */
@@ -96,6 +102,27 @@ public final class CommittedProducers {
         if (isNew(index)) {
             advance(index, appendTimeMs);
             transactions.aborted().dropBefore(logStartOffset);
+        }
+    }
+
+    public CompactionState compaction() {
+        return compaction;
+    }
+
+    /** Applies a COMPACT entry. */
+    public void applyCompaction(Entry entry) {
+        if (isNew(entry.index())) {
+            advance(entry.index(), EntryFrame.appendTimeMs(entry));
+            compaction = compaction.after(entry);
+        }
+    }
+
+    /** Drops the aborted ranges below the end of this replica's durable compacted prefix, which omits their records. */
+    public void onCompacted(long endOffset) {
+        if (endOffset > compaction.compactedOffset()) {
+            compaction = new CompactionState(compaction.boundaryOffset(), compaction.tombstoneOffset(), endOffset);
+            isCompactionChanged = true;
+            transactions.aborted().dropBefore(endOffset);
         }
     }
 
@@ -122,16 +149,18 @@ public final class CommittedProducers {
     }
 
     boolean hasChanges() {
-        return !changed.isEmpty();
+        return !changed.isEmpty() || isCompactionChanged;
     }
 
     /** Returns and clears the changes since the previous call. */
     ProducerStateStore.Change takeChange() {
+        isCompactionChanged = false;
         return new ProducerStateStore.Change(
                 appliedIndex,
                 RowChanges.take(changed, producers::get),
                 transactions.takeChanges(),
-                transactions.aborted().takeChanges());
+                transactions.aborted().takeChanges(),
+                compaction);
     }
 
     private boolean isNew(long index) {

@@ -11,11 +11,13 @@ import java.util.zip.CRC32C;
  * Serializes a partition's producer snapshot. Big-endian: version u32, applied index u64, lists, then a CRC32C u32 of
  * all preceding bytes. A list is a count u32, and per element a length u32 and its bytes. Version 1 has a list of {@link
  * ProducerState}. Version 2 adds lists of {@link TransactionState} and {@link AbortedChunk}; it is written only if they
- * have elements, which takes feature level 3.
+ * have elements, which takes feature level 3. Version 3 adds a list of one {@link CompactionState}; it is written only
+ * for a compacted partition, which takes feature level 8.
  */
 final class ProducerSnapshotCodec {
     private static final int WITHOUT_TRANSACTIONS = 1;
-    private static final int VERSION = 2;
+    private static final int WITHOUT_COMPACTION = 2;
+    private static final int VERSION = 3;
     private static final int FIXED_BYTES = 4 + 8 + 4 + 4;
 
     private ProducerSnapshotCodec() {}
@@ -25,17 +27,23 @@ final class ProducerSnapshotCodec {
                 !state.transactions().isEmpty() || !state.aborted().isEmpty();
         List<List<byte[]>> lists = new ArrayList<>();
         lists.add(state.producers().stream().map(ProducerState::encode).toList());
-        if (hasTransactions) {
+        int version = state.compaction().isCompacted()
+                ? VERSION
+                : hasTransactions ? WITHOUT_COMPACTION : WITHOUT_TRANSACTIONS;
+        if (version >= WITHOUT_COMPACTION) {
             lists.add(
                     state.transactions().stream().map(TransactionState::encode).toList());
             lists.add(state.aborted().stream().map(AbortedChunk::encode).toList());
+        }
+        if (version == VERSION) {
+            lists.add(List.of(state.compaction().encode()));
         }
         int sizeBytes = lists.stream()
                 .flatMap(List::stream)
                 .mapToInt(bytes -> 4 + bytes.length)
                 .sum();
         ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + 4 * (lists.size() - 1) + sizeBytes)
-                .putInt(hasTransactions ? VERSION : WITHOUT_TRANSACTIONS)
+                .putInt(version)
                 .putLong(state.appliedIndex());
         for (List<byte[]> list : lists) {
             out.putInt(list.size());
@@ -52,7 +60,7 @@ final class ProducerSnapshotCodec {
         }
         ByteBuffer in = ByteBuffer.wrap(bytes, 0, bytes.length - 4);
         int version = in.getInt();
-        if (version != VERSION && version != WITHOUT_TRANSACTIONS) {
+        if (version < WITHOUT_TRANSACTIONS || version > VERSION) {
             throw new IOException("the producer snapshot has version " + version + ", but this broker supports "
                     + VERSION + "; run a newer version");
         }
@@ -66,7 +74,8 @@ final class ProducerSnapshotCodec {
                             appliedIndex,
                             producers,
                             list(in, TransactionState::decode),
-                            list(in, AbortedChunk::decode));
+                            list(in, AbortedChunk::decode),
+                            version == VERSION ? compaction(in) : CompactionState.NONE);
         } catch (IllegalArgumentException e) {
             throw new IOException("cannot parse the producer snapshot: " + e.getMessage(), e);
         }
@@ -75,6 +84,19 @@ final class ProducerSnapshotCodec {
                     + in.remaining() + " bytes left over");
         }
         return state;
+    }
+
+    private static CompactionState compaction(ByteBuffer in) {
+        List<CompactionState> states = list(in, CompactionState::decode);
+        if (states.size() != 1) {
+            throw new IllegalArgumentException(states.size() + " compaction states");
+        }
+        return states.getFirst();
+    }
+
+    /** Whether a snapshot that begins with these bytes has a compaction state. */
+    static boolean isCompacted(byte[] bytes) {
+        return bytes.length >= Integer.BYTES && ByteBuffer.wrap(bytes).getInt() == VERSION;
     }
 
     private static <T> List<T> list(ByteBuffer in, Function<byte[], T> decoder) {

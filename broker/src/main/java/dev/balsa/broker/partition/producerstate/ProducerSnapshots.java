@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.broker.statemachine.LazySnapshotReader;
+import dev.balsa.log.entry.AppendState;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.SnapshotChunk;
 import dev.balsa.raft.log.SnapshotMetadata;
@@ -20,12 +21,30 @@ import org.slf4j.LoggerFactory;
 public final class ProducerSnapshots implements GroupSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerSnapshots.class);
 
+    /** The compacted prefix, which is part of the snapshot but travels separately. Event loop only. */
+    public interface Prefix {
+        /**
+         * Brings the state up to date with the prefix.
+         *
+         * @throws IOException if the snapshot cannot be sent at present
+         */
+        void prepareToSend(SnapshotMetadata snapshot) throws IOException;
+
+        /** As {@link GroupSnapshots#fetchFiles}, for a prefix up to this offset. */
+        boolean fetch(long offset, Runnable whenDurable);
+    }
+
     private final GroupId group;
+    private final Prefix prefix;
     private final CommittedProducers producers;
     private final ProducerStateStore store;
     private volatile ProducerStateStore.@Nullable Saved installed;
 
-    public ProducerSnapshots(GroupId group, CommittedProducers producers, ProducerStateStore store) {
+    /** The offset up to which the staged snapshot needs the compacted prefix, or 0. */
+    private volatile long stagedPrefixOffset;
+
+    public ProducerSnapshots(GroupId group, CommittedProducers producers, ProducerStateStore store, Prefix prefix) {
+        this.prefix = prefix;
         this.group = group;
         this.producers = producers;
         this.store = store;
@@ -42,6 +61,7 @@ public final class ProducerSnapshots implements GroupSnapshots {
         if (appliedIndex < at.id().index()) {
             throw new IOException("the producer state is at index " + appliedIndex + ", but the log starts " + at);
         }
+        prefix.prepareToSend(at);
         ProducerStateStore.Saved state = producers.snapshot();
         return new LazySnapshotReader(() -> ProducerSnapshotCodec.encode(state));
     }
@@ -49,6 +69,19 @@ public final class ProducerSnapshots implements GroupSnapshots {
     @Override
     public void stage(SnapshotChunk chunk) throws IOException {
         store.stage(group, chunk);
+        if (chunk.isLast()) {
+            byte[] staged = store.staged(group, chunk.metadata().id());
+            stagedPrefixOffset = staged == null || !ProducerSnapshotCodec.isCompacted(staged)
+                    ? 0
+                    : Math.max(
+                            AppendState.after(chunk.metadata()).nextOffset(),
+                            ProducerSnapshotCodec.decode(staged).compaction().compactedOffset());
+        }
+    }
+
+    @Override
+    public boolean fetchFiles(Runnable whenDurable) {
+        return prefix.fetch(stagedPrefixOffset, whenDurable);
     }
 
     @Override

@@ -59,13 +59,23 @@ public interface ProducerStateStore {
             long appliedIndex,
             List<ProducerState> producers,
             List<TransactionState> transactions,
-            List<AbortedChunk> aborted) {
+            List<AbortedChunk> aborted,
+            CompactionState compaction) {
         public static final Saved NONE = new Saved(0, List.of());
 
         public Saved {
             producers = List.copyOf(producers);
             transactions = List.copyOf(transactions);
             aborted = List.copyOf(aborted);
+        }
+
+        /** The state of a partition that was never compacted. */
+        public Saved(
+                long appliedIndex,
+                List<ProducerState> producers,
+                List<TransactionState> transactions,
+                List<AbortedChunk> aborted) {
+            this(appliedIndex, producers, transactions, aborted, CompactionState.NONE);
         }
 
         /** The state of a partition without transactions. */
@@ -76,7 +86,11 @@ public interface ProducerStateStore {
         /** Returns the change that creates this state from nothing. */
         public Change asChange() {
             return new Change(
-                    appliedIndex, RowChanges.of(producers), RowChanges.of(transactions), RowChanges.of(aborted));
+                    appliedIndex,
+                    RowChanges.of(producers),
+                    RowChanges.of(transactions),
+                    RowChanges.of(aborted),
+                    compaction);
         }
     }
 
@@ -89,5 +103,6 @@ public interface ProducerStateStore {
             long appliedIndex,
             RowChanges<ProducerState> producers,
             RowChanges<TransactionState> transactions,
-            RowChanges<AbortedChunk> aborted) {}
+            RowChanges<AbortedChunk> aborted,
+            CompactionState compaction) {}
 }

@@ -40,6 +40,7 @@ public final class StoredProducers implements ProducerStateStore {
     private static final byte STAGED_FOR = 4;
     private static final byte TRANSACTION = 5;
     private static final byte ABORTED = 6;
+    private static final byte COMPACTION = 7;
 
     /** Exceeds the largest possible producer state of a partition. */
     private static final long MAX_STAGED_BYTES = 64L << 20;
@@ -91,7 +92,10 @@ public final class StoredProducers implements ProducerStateStore {
                 appliedIndex,
                 rows(group, PRODUCER, ProducerState::decode),
                 rows(group, TRANSACTION, TransactionState::decode),
-                rows(group, ABORTED, AbortedChunk::decode));
+                rows(group, ABORTED, AbortedChunk::decode),
+                rows(group, COMPACTION, CompactionState::decode).stream()
+                        .findFirst()
+                        .orElse(CompactionState.NONE));
     }
 
     private <T> List<T> rows(GroupId group, byte table, Function<byte[], T> decoder) throws IOException {
@@ -137,6 +141,12 @@ public final class StoredProducers implements ProducerStateStore {
         add(batch, group, PRODUCER, change.producers(), ProducerState::producerId, ProducerState::encode);
         add(batch, group, TRANSACTION, change.transactions(), TransactionState::producerId, TransactionState::encode);
         add(batch, group, ABORTED, change.aborted(), AbortedChunk::key, AbortedChunk::encode);
+        if (change.compaction().isCompacted()) {
+            batch.put(
+                    Family.PRODUCERS,
+                    StateKeys.row(group, COMPACTION, 0),
+                    change.compaction().encode());
+        }
         return batch.put(Family.PRODUCERS, StateKeys.applied(group), StateKeys.value(change.appliedIndex()));
     }
 
@@ -231,7 +241,7 @@ public final class StoredProducers implements ProducerStateStore {
 
     private static StateBatch replacement(GroupId group, Saved state) {
         StateBatch batch = new StateBatch();
-        for (byte table : new byte[] {PRODUCER, TRANSACTION, ABORTED}) {
+        for (byte table : new byte[] {PRODUCER, TRANSACTION, ABORTED, COMPACTION}) {
             byte[] all = StateKeys.table(group, table);
             batch.deleteRange(Family.PRODUCERS, all, StateKeys.after(all));
         }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.retention;
 
+import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -7,6 +8,7 @@ import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.metadata.TopicOption;
+import dev.balsa.log.retention.CompactionPolicy;
 import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.GroupId;
 import java.util.Map;
@@ -45,10 +47,20 @@ public final class TopicPolicies {
     }
 
     private RetentionPolicy policy(Map<String, String> configs) {
+        CleanupPolicy cleanup = defaults.cleanupPolicy(configs);
         return new RetentionPolicy(
-                defaults.valueOf(TopicOption.RETENTION_MS, configs),
-                defaults.valueOf(TopicOption.RETENTION_BYTES, configs),
+                cleanup.deletes() ? defaults.valueOf(TopicOption.RETENTION_MS, configs) : RetentionPolicy.UNLIMITED,
+                cleanup.deletes() ? defaults.valueOf(TopicOption.RETENTION_BYTES, configs) : RetentionPolicy.UNLIMITED,
                 defaults.valueOf(TopicOption.SEGMENT_BYTES, configs),
-                defaults.valueOf(TopicOption.SEGMENT_MS, configs));
+                defaults.valueOf(TopicOption.SEGMENT_MS, configs),
+                cleanup.compacts() ? compaction(configs) : null);
+    }
+
+    private CompactionPolicy compaction(Map<String, String> configs) {
+        return new CompactionPolicy(
+                defaults.valueOf(TopicOption.DELETE_RETENTION_MS, configs),
+                defaults.valueOf(TopicOption.MIN_COMPACTION_LAG_MS, configs),
+                defaults.valueOf(TopicOption.MAX_COMPACTION_LAG_MS, configs),
+                (double) defaults.valueOf(TopicOption.MIN_CLEANABLE_DIRTY_RATIO, configs) / TopicOption.RATIO_SCALE);
     }
 }

@@ -73,6 +73,7 @@ class ClusterEvidenceTest {
                         OPEN,
                         new ArrayList<>(),
                         new ArrayList<>(),
+                        new ArrayList<>(),
                         new TreeMap<>(Map.of(GroupId.METADATA, FOLLOWER, GROUP, FOLLOWER))));
     }
 
@@ -88,6 +89,7 @@ class ClusterEvidenceTest {
                         ready,
                         metadataVersion,
                         disk,
+                        List.of(),
                         List.of(),
                         List.of(),
                         report(id.brokerId()).replicas()));

@@ -1,0 +1,74 @@
+package dev.balsa.broker.partition.compaction;
+
+import dev.balsa.broker.partition.producerstate.CompactionState;
+import dev.balsa.log.compaction.CompactedPrefix;
+import dev.balsa.log.retention.CompactionPolicy;
+import dev.balsa.log.segment.SegmentExtent;
+import java.util.List;
+
+/**
+ * The control entries that the leader of a compacted partition should propose.
+ *
+ * @param rolls whether the active segment has to be closed for {@code max.compaction.lag.ms}
+ * @param boundaryOffset at least the committed boundary
+ * @param tombstoneOffset at least the committed horizon
+ */
+record CompactionPlan(boolean rolls, long boundaryOffset, long tombstoneOffset) {
+    /** Keeps segments from becoming tiny when the minimum lag is close to the maximum. */
+    private static final int MAX_ROLLS_PER_LAG = 10;
+
+    /**
+     * The leader's log.
+     *
+     * @param segments oldest first, the active one last
+     * @param limitOffset the boundary must not pass it
+     */
+    record Log(List<SegmentExtent> segments, CompactedPrefix prefix, long startOffset, long limitOffset) {}
+
+    static CompactionPlan of(Log log, CompactionState committed, CompactionPolicy policy, long nowMs) {
+        long expiredOffset = log.prefix().cleanOffsetAt(nowMs - policy.deleteRetentionMs());
+        long tombstoneOffset = log.prefix().firstTombstoneOffset() < expiredOffset ? expiredOffset : 0;
+        return new CompactionPlan(
+                rolls(log, committed, policy, nowMs),
+                boundary(log, committed.boundaryOffset(), policy, nowMs),
+                Math.max(committed.tombstoneOffset(), tombstoneOffset));
+    }
+
+    /** Rolls early enough for the segment's last record to reach the minimum lag before its first exceeds the maximum. */
+    private static boolean rolls(Log log, CompactionState committed, CompactionPolicy policy, long nowMs) {
+        if (log.segments().isEmpty()) {
+            return false;
+        }
+        SegmentExtent active = log.segments().getLast();
+        long maxAgeMs = Math.max(policy.maxLagMs() - policy.minLagMs(), policy.maxLagMs() / MAX_ROLLS_PER_LAG);
+        return active.holdsRecord()
+                && active.nextOffset() > Math.max(committed.boundaryOffset(), log.startOffset())
+                && nowMs - active.firstAppendTimeMs() >= maxAgeMs;
+    }
+
+    private static long boundary(Log log, long committedOffset, CompactionPolicy policy, long nowMs) {
+        long boundaryOffset = committedOffset;
+        long cleanBytes = log.prefix().sizeBytes();
+        long dirtyBytes = 0;
+        boolean isOverdue = false;
+        for (SegmentExtent segment :
+                log.segments().subList(0, Math.max(0, log.segments().size() - 1))) {
+            if (segment.nextOffset() <= Math.max(log.startOffset(), log.prefix().endOffset())) {
+                continue;
+            }
+            if (segment.nextOffset() <= committedOffset) {
+                cleanBytes += segment.sizeBytes();
+            } else if (segment.nextOffset() > log.limitOffset()
+                    || nowMs - segment.lastAppendTimeMs() < policy.minLagMs()) {
+                break;
+            } else {
+                boundaryOffset = segment.nextOffset();
+                dirtyBytes += segment.sizeBytes();
+                isOverdue |= nowMs - segment.firstAppendTimeMs() >= policy.maxLagMs();
+            }
+        }
+        return isOverdue || dirtyBytes >= policy.minDirtyRatio() * (dirtyBytes + cleanBytes)
+                ? boundaryOffset
+                : committedOffset;
+    }
+}

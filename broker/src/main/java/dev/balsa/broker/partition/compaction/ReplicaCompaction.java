@@ -1,0 +1,170 @@
+package dev.balsa.broker.partition.compaction;
+
+import dev.balsa.broker.compaction.CleanableReplica;
+import dev.balsa.broker.compaction.LogCleaner;
+import dev.balsa.broker.coordinator.group.state.PendingOffsets.Target;
+import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.producerstate.CompactionState;
+import dev.balsa.broker.partition.producerstate.ProducerSnapshots;
+import dev.balsa.log.entry.AppendState;
+import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.retention.RetentionPolicy;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.core.Role;
+import dev.balsa.raft.log.SnapshotMetadata;
+import dev.balsa.raft.runtime.RaftGroup;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects one replica to the cleaner: publishes the committed target, drops the aborted ranges that the compacted prefix
+ * makes obsolete, and obtains the prefix for an incoming snapshot. Does nothing until the partition is first compacted. Event
+ * loop only, except for the methods of {@link CleanableReplica}.
+ */
+public final class ReplicaCompaction implements CleanableReplica, ProducerSnapshots.Prefix {
+    private final RaftGroup group;
+    private final PartitionLog log;
+    private final CommittedProducers producers;
+    private final LogCleaner cleaner;
+    private final Supplier<Optional<RetentionPolicy>> policy;
+
+    /** Until the state has replayed this far, it may not know that the partition is compacted. */
+    private final long recoveredIndex;
+
+    private volatile Target target;
+    private volatile long snapshotOffset;
+    private volatile List<Integer> peers = List.of();
+    private @Nullable Runnable whenFetched;
+    private boolean isSubmitted;
+    private boolean isHalted;
+
+    public ReplicaCompaction(
+            RaftGroup group,
+            PartitionLog log,
+            CommittedProducers producers,
+            LogCleaner cleaner,
+            Supplier<Optional<RetentionPolicy>> policy) {
+        this.group = group;
+        this.log = log;
+        this.producers = producers;
+        this.cleaner = cleaner;
+        this.policy = policy;
+        this.recoveredIndex = log.storedIndex();
+        this.target = new Target(0, 0, producers.transactions().aborted());
+    }
+
+    /** Call it at startup and whenever the producer state, the leader or the configuration has changed. */
+    public void update() {
+        producers.onCompacted(log.compacted().endOffset());
+        CompactionState state = producers.compaction();
+        if (isHalted || (!state.isCompacted() && whenFetched == null)) {
+            return;
+        }
+        if (state.isCompacted()) {
+            log.maintenance().requireCompacted(state.compactedOffset());
+        }
+        Target next = new Target(
+                state.boundaryOffset(),
+                state.tombstoneOffset(),
+                producers.transactions().aborted());
+        if (!isSubmitted || !next.equals(target)) {
+            target = next;
+            submit();
+        }
+    }
+
+    /** Call it when the leader or the configuration has changed. */
+    public void onMembersChanged() {
+        RaftStatus status = group.status();
+        if (status.role() == Role.LEADER) {
+            snapshotOffset = 0;
+            whenFetched = null;
+        }
+        if (isSubmitted) {
+            peers = Stream.of(
+                            Stream.ofNullable(status.leader()),
+                            status.configuration().voters().stream(),
+                            status.configuration().learners().stream())
+                    .flatMap(replicas -> replicas.map(ReplicaId::brokerId))
+                    .filter(id -> id != status.self().brokerId())
+                    .distinct()
+                    .toList();
+        }
+    }
+
+    public void onHalt() {
+        isHalted = true;
+        cleaner.remove(group.id());
+    }
+
+    private void submit() {
+        isSubmitted = true;
+        onMembersChanged();
+        cleaner.submit(this);
+    }
+
+    @Override
+    public void prepareToSend(SnapshotMetadata snapshot) throws IOException {
+        update();
+        boolean needsPrefix =
+                AppendState.after(snapshot).nextOffset() > log.maintenance().deletedOffset();
+        if ((needsPrefix && producers.appliedIndex() < recoveredIndex)
+                || log.maintenance().missingCompactedOffset() > 0) {
+            throw new IOException("the compacted records of " + group.id() + " are not available yet");
+        }
+    }
+
+    @Override
+    public boolean fetch(long offset, Runnable whenDurable) {
+        boolean isLacking = offset > log.compacted().endOffset();
+        snapshotOffset = isLacking ? offset : 0;
+        whenFetched = isLacking ? whenDurable : null;
+        if (isLacking && !isHalted) {
+            submit();
+        }
+        return isLacking;
+    }
+
+    @Override
+    public void onPrefixChanged() {
+        group.execute(() -> {
+            update();
+            Runnable waiting = whenFetched;
+            if (waiting != null && snapshotOffset <= log.compacted().endOffset()) {
+                snapshotOffset = 0;
+                whenFetched = null;
+                waiting.run();
+            }
+        });
+    }
+
+    @Override
+    public PartitionLog log() {
+        return log;
+    }
+
+    @Override
+    public Target target() {
+        return target;
+    }
+
+    @Override
+    public Optional<RetentionPolicy> policy() {
+        return policy.get();
+    }
+
+    @Override
+    public long snapshotOffset() {
+        return snapshotOffset;
+    }
+
+    @Override
+    public List<Integer> peers() {
+        return peers;
+    }
+}

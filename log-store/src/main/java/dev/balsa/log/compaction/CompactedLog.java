@@ -1,0 +1,281 @@
+package dev.balsa.log.compaction;
+
+import dev.balsa.log.entry.CorruptEntryException;
+import dev.balsa.log.entry.StoredEntry;
+import dev.balsa.log.io.FileHandle;
+import dev.balsa.log.io.FileIo;
+import dev.balsa.log.segment.CorruptRange;
+import dev.balsa.raft.GroupId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The compacted prefix of one replica. Any thread may read. One writer at a time creates files and commits them; a commit is
+ * atomic and durable, so a crash leaves the previous version or the next. Holds no open files.
+ */
+public final class CompactedLog {
+    private static final String NEXT_MANIFEST = PrefixManifest.NAME + ".next";
+
+    private final FileIo io;
+    private final Path directory;
+    private final GroupId group;
+    private final Map<CompactedFile, String> corruptFiles = new ConcurrentHashMap<>(0);
+
+    private volatile PrefixManifest manifest = PrefixManifest.EMPTY;
+    private volatile Runnable listener = () -> {};
+
+    /** Scrubbing thread only. */
+    private @Nullable PrefixScrub scrub;
+
+    // Guarded by this.
+    private long lastFileId;
+    private boolean isDirectoryDurable;
+    private boolean isClosed;
+
+    /** False while the manifest on disk may list other files than the one in memory. */
+    private boolean isManifestCertain = true;
+
+    /** Creates an empty prefix without touching the disk. */
+    public CompactedLog(FileIo io, Path directory, GroupId group) {
+        this.io = io;
+        this.directory = directory;
+        this.group = group;
+    }
+
+    /** Opens an existing prefix. One without a readable manifest is empty, and its owner finds that records are missing. */
+    public static CompactedLog open(FileIo io, Path directory, GroupId group) throws IOException {
+        CompactedLog log = new CompactedLog(io, directory, group);
+        if (io.exists(log.manifestPath())) {
+            log.load();
+        }
+        return log;
+    }
+
+    private synchronized void load() throws IOException {
+        PrefixManifest found = PrefixManifest.read(io, manifestPath(), group);
+        isManifestCertain = found != null;
+        if (found != null) {
+            // The previous process may have died between the rename and its sync.
+            io.syncDirectory(directory);
+            manifest = found;
+            lastFileId =
+                    found.files().stream().mapToLong(CompactedFile::id).max().orElse(0);
+        }
+    }
+
+    public Path manifestPath() {
+        return directory.resolve(PrefixManifest.NAME);
+    }
+
+    /** Sets a callback for commits and for changes of {@link #corruption}. It must not block. */
+    public void setListener(Runnable onChange) {
+        listener = onChange;
+    }
+
+    public CompactedPrefix prefix() {
+        return manifest.current();
+    }
+
+    /** Reads below this offset use the prefix instead of segments. Never decreases. */
+    public long endOffset() {
+        return manifest.current().endOffset();
+    }
+
+    /** The durable part of an unfinished transfer from peers, or {@link CompactedPrefix#NONE}. */
+    public CompactedPrefix incoming() {
+        return manifest.incoming();
+    }
+
+    // Reading
+
+    /**
+     * Returns batches of one file, from the first that ends after {@code offset}: at least one, up to {@code maxBytes}. The
+     * result is empty if the prefix has no such batch. Blocks.
+     */
+    public List<StoredEntry> read(long offset, int maxBytes) throws IOException {
+        return onLatest(prefix -> read(prefix, offset, maxBytes));
+    }
+
+    /** Like {@link #read(long, int)}, but fails if a commit has deleted the file of this version. */
+    public List<StoredEntry> read(CompactedPrefix version, long offset, int maxBytes) throws IOException {
+        CompactedFile file = version.fileFrom(offset);
+        return file == null ? List.of() : withReader(file, reader -> reader.read(offset, maxBytes));
+    }
+
+    /** Base offset of the first batch that ends after {@code fromOffset} and has at least this timestamp, or -1. Blocks. */
+    public long offsetForTimestamp(long timestampMs, long fromOffset) throws IOException {
+        return onLatest(prefix -> {
+            for (CompactedFile file : prefix.files()) {
+                if (file.nextOffset() > fromOffset && file.maxTimestampMs() >= timestampMs) {
+                    long found = withReader(file, reader -> reader.offsetForTimestamp(timestampMs, fromOffset));
+                    if (found >= 0) {
+                        return found;
+                    }
+                }
+            }
+            return -1L;
+        });
+    }
+
+    private interface Read<S, T> {
+        T from(S source) throws IOException;
+    }
+
+    /** Repeats a read that lost its file to a concurrent commit. */
+    private <T> T onLatest(Read<CompactedPrefix, T> read) throws IOException {
+        while (true) {
+            CompactedPrefix prefix = prefix();
+            try {
+                return read.from(prefix);
+            } catch (IOException e) {
+                if (prefix.equals(prefix())) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private <T> T withReader(CompactedFile file, Read<CompactedFileReader, T> read) throws IOException {
+        try (CompactedFileReader reader = new CompactedFileReader(io, directory, file)) {
+            return read.from(reader);
+        } catch (IOException e) {
+            // Also for a transient error: the scrub that follows clears it.
+            onVerified(file, e.toString());
+            throw new CorruptEntryException(directory.resolve(file.name()), 0, e.toString());
+        }
+    }
+
+    // Corruption
+
+    /** Verifies the next chunk and updates {@link #corruption}. Returns the bytes read, 0 at the end of a pass. One thread only. */
+    public long scrub(int maxBytes) {
+        if (scrub == null && prefix().files().isEmpty()) {
+            return 0;
+        }
+        if (scrub == null) {
+            scrub = new PrefixScrub(io, directory);
+        }
+        return scrub.step(prefix(), maxBytes, this::onVerified);
+    }
+
+    /** Restarts {@link #scrub} at the first file. */
+    public void restartScrub() {
+        scrub = null;
+    }
+
+    private void onVerified(CompactedFile file, @Nullable String problem) {
+        boolean isChanged =
+                problem == null ? corruptFiles.remove(file) != null : corruptFiles.putIfAbsent(file, problem) == null;
+        // A commit may have replaced the file during the read.
+        forgetReplacedFiles();
+        if (isChanged) {
+            listener.run();
+        }
+    }
+
+    private void forgetReplacedFiles() {
+        corruptFiles.keySet().removeIf(file -> !prefix().files().contains(file));
+    }
+
+    public boolean isCorrupt() {
+        return !corruptFiles.isEmpty();
+    }
+
+    public boolean isCorrupt(CompactedFile file) {
+        return corruptFiles.containsKey(file);
+    }
+
+    /** One range without entries per file that failed verification. Such a file is replaced as a whole. */
+    public List<CorruptRange> corruption() {
+        List<CorruptRange> ranges = new ArrayList<>();
+        for (CompactedFile file : corruptFiles.isEmpty() ? List.<CompactedFile>of() : prefix().files()) {
+            String problem = corruptFiles.get(file);
+            if (problem != null) {
+                ranges.add(new CorruptRange(directory.resolve(file.name()), 0, file.sizeBytes(), 1, 0, problem));
+            }
+        }
+        return ranges;
+    }
+
+    // Writing
+
+    /**
+     * Creates a file for batches from {@code baseOffset} on.
+     *
+     * @param minFreeBytes writes fail as on a full disk rather than leave less free space
+     */
+    public synchronized CompactedFileWriter newFile(long baseOffset, long minFreeBytes) throws IOException {
+        prepareDirectory();
+        return new CompactedFileWriter(io, directory, ++lastFileId, baseOffset, minFreeBytes);
+    }
+
+    /**
+     * Replaces both prefixes and deletes all files that neither lists, including unfinished ones.
+     *
+     * @throws IOException if either version may be the durable one; reads continue on the previous
+     */
+    public synchronized void commit(CompactedPrefix current, CompactedPrefix incoming) throws IOException {
+        if (current.endOffset() < endOffset()) {
+            throw new IllegalArgumentException("the compacted prefix of " + group + " cannot shrink from " + endOffset()
+                    + " to " + current.endOffset());
+        }
+        prepareDirectory();
+        PrefixManifest next = new PrefixManifest(current, incoming);
+        Path unfinished = directory.resolve(NEXT_MANIFEST);
+        io.delete(unfinished);
+        try (FileHandle file = io.create(unfinished)) {
+            file.write(next.encode(group), 0);
+            file.force();
+        }
+        // The names of the new files must be durable before a manifest that lists them.
+        io.syncDirectory(directory);
+        isManifestCertain = false;
+        io.rename(unfinished, manifestPath());
+        io.syncDirectory(directory);
+        isManifestCertain = true;
+        manifest = next;
+        forgetReplacedFiles();
+        listener.run();
+        deleteUnlistedFiles();
+    }
+
+    /** Frees the space of files that were never committed, or whose deletion a crash interrupted. No writer may be open. */
+    public synchronized void deleteUnlistedFiles() throws IOException {
+        if (isClosed || !isManifestCertain) {
+            return;
+        }
+        Set<String> listed = manifest.files().stream().map(CompactedFile::name).collect(Collectors.toSet());
+        for (String name : io.list(directory)) {
+            if (name.endsWith(CompactedFile.SUFFIX) && !listed.contains(name)) {
+                io.delete(directory.resolve(name));
+            }
+        }
+    }
+
+    /** The journal makes a replica durable, so its directory need not be yet. */
+    private void prepareDirectory() throws IOException {
+        if (isClosed) {
+            throw new IOException("the compacted prefix of " + group + " is closed");
+        }
+        if (!isDirectoryDurable) {
+            io.createDirectories(directory);
+            Path topics = Objects.requireNonNull(directory.getParent());
+            io.syncDirectory(topics);
+            io.syncDirectory(Objects.requireNonNull(topics.getParent()));
+            isDirectoryDurable = true;
+        }
+    }
+
+    /** Waits for a commit in progress and rejects later changes, so that the directory can be deleted. */
+    public synchronized void close() {
+        isClosed = true;
+    }
+}
