@@ -80,11 +80,11 @@ final class PartitionReader {
             for (ByteBuffer bytes : fetched.batches()) {
                 RecordBatch batch = RecordBatch.of(bytes);
                 try (RecordReader reader = decompressor.stream(batch, window)) {
-                    while (reader.hasNext() && reader.lastOffset() + 1 < offset) {
-                        reader.skip();
-                    }
                     while (reader.hasNext()) {
-                        BatchRecord record = reader.next();
+                        BatchRecord record = reader.nextFrom(offset);
+                        if (record == null) {
+                            continue;
+                        }
                         nextOffset = record.offset() + 1;
                         if (!visitor.visit(record, batch)) {
                             return nextOffset;

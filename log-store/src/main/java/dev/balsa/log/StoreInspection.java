@@ -1,5 +1,6 @@
 package dev.balsa.log;
 
+import dev.balsa.log.compaction.PrefixInspection;
 import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileIo;
@@ -164,6 +165,11 @@ public final class StoreInspection implements AutoCloseable {
                 }
             }
         });
+    }
+
+    /** Reads the manifest of a replica's compacted prefix. Segments may still hold records below its end. */
+    public PrefixInspection compacted(Replica replica) throws IOException {
+        return new PrefixInspection(io, layout.group(replica.descriptor()), replica.group());
     }
 
     /** Opens a replica's segments; the caller closes the result. */

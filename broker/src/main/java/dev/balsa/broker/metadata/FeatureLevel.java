@@ -26,8 +26,6 @@ public final class FeatureLevel {
     /** Adds the address of the Kafka listener to broker registrations, and Kafka's classic group protocol. */
     public static final int KAFKA = 7;
 
-    /** The highest level that this version supports; new clusters start at it. */
-    public static final int LATEST = KAFKA;
     /** Adds compacted topics: their options, the COMPACT entry, compacted files and version 3 of the producer snapshot. */
     public static final int COMPACTION = 8;
 

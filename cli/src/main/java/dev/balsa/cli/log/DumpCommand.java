@@ -11,15 +11,20 @@ import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordReader;
 import dev.balsa.log.StoreInspection;
 import dev.balsa.log.StoreInspection.Replica;
+import dev.balsa.log.compaction.CompactedFile;
+import dev.balsa.log.compaction.CompactedPrefix;
+import dev.balsa.log.compaction.PrefixInspection;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
+import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.log.journal.JournalInspection;
 import dev.balsa.log.segment.SegmentInspection;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.util.HexFormat;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +65,7 @@ final class DumpCommand implements Callable<Integer> {
         if (records) {
             for (Replica replica : directory.replicas(store)) {
                 if (!directory.isUnfiltered() || !replica.name().startsWith("__")) {
-                    store.entries(replica, entry -> records(replica, entry));
+                    records(store, replica);
                 }
             }
             return;
@@ -103,10 +108,42 @@ final class DumpCommand implements Callable<Integer> {
                 + replica.position().lastIndex() + ", offset "
                 + replica.position().nextOffset()
                 + ", journal replay from frame " + replica.sinceLsn());
+        compacted(store.compacted(replica));
         try (SegmentInspection segments = store.segments(replica)) {
             for (SegmentInspection.Segment segment : segments.segments()) {
                 segment(segments, segment);
             }
+        }
+    }
+
+    private void compacted(PrefixInspection compacted) throws IOException {
+        CompactedPrefix prefix = compacted.prefix();
+        if (prefix.endOffset() > 0) {
+            terminal.line("  compacted from offset " + prefix.startOffset() + " to " + prefix.endOffset()
+                    + ", clean to " + prefix.cleanOffset() + ", tombstones removed before " + prefix.tombstoneOffset());
+        }
+        for (CompactedFile file : prefix.files()) {
+            terminal.line("  " + file.name() + ": " + file.sizeBytes() + " bytes, offsets " + file.baseOffset() + " to "
+                    + (file.nextOffset() - 1));
+            if (entries && !terminal.hasOutputFailed()) {
+                try {
+                    compacted.batches(file, this::compactedBatch);
+                } catch (CorruptEntryException | NoSuchFileException e) {
+                    terminal.line("    corrupt: " + e.getMessage());
+                }
+            }
+        }
+    }
+
+    private void compactedBatch(StoredEntry batch) throws IOException {
+        EntryHeader header = batch.header();
+        try {
+            terminal.line("    offsets " + header.baseOffset() + " to " + (header.nextOffset() - 1) + " term "
+                    + header.term()
+                    + " records " + RecordBatch.of(batch.payload()).recordCount() + " bytes " + header.lengthBytes()
+                    + " appended " + header.appendTimeMs());
+        } catch (InvalidBatchException e) {
+            throw new CorruptEntryException("the batch at offset " + header.baseOffset() + ": " + e.getMessage());
         }
     }
 
@@ -139,13 +176,25 @@ final class DumpCommand implements Callable<Integer> {
                         + marker.producerEpoch() + " transaction " + marker.transactionNumber();
     }
 
-    private void records(Replica replica, Entry entry) throws IOException {
-        if (entry.kind() != EntryKind.DATA || terminal.hasOutputFailed()) {
+    private void records(StoreInspection store, Replica replica) throws IOException {
+        PrefixInspection compacted = store.compacted(replica);
+        for (CompactedFile file : compacted.prefix().files()) {
+            compacted.batches(file, batch -> records(replica, batch));
+        }
+        store.entries(replica, entry -> {
+            if (EntryFrame.baseOffset(entry) >= compacted.prefix().endOffset()) {
+                records(replica, StoredEntry.of(entry));
+            }
+        });
+    }
+
+    private void records(Replica replica, StoredEntry entry) throws IOException {
+        if (entry.header().kind() != EntryKind.DATA || terminal.hasOutputFailed()) {
             return;
         }
         try {
-            RecordReader reader = RecordBatch.of(EntryFrame.payload(entry))
-                    .records(new Decompressor(), RecordBatch.MAX_PAYLOAD_BYTES);
+            RecordReader reader =
+                    RecordBatch.of(entry.payload()).records(new Decompressor(), RecordBatch.MAX_PAYLOAD_BYTES);
             while (reader.hasNext()) {
                 BatchRecord record = reader.next();
                 terminal.line(replica.name() + "\t" + record.offset() + "\t" + escape(record.key()) + "\t"
@@ -153,7 +202,8 @@ final class DumpCommand implements Callable<Integer> {
             }
         } catch (InvalidBatchException e) {
             throw new IOException(
-                    "Corrupt record batch in " + replica.name() + " at index " + entry.index() + ": " + e.getMessage(),
+                    "Corrupt record batch in " + replica.name() + " at index "
+                            + entry.header().index() + ": " + e.getMessage(),
                     e);
         }
     }

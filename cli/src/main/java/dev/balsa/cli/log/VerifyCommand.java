@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "verify",
         description = {
-            "Checks the journal and segments for corruption.",
+            "Checks the journal, segments and compacted files for corruption.",
             "Exits with 0 if none is found, otherwise 1. A torn last write was never acknowledged and"
                     + " does not count as corruption.",
             "A single disk cannot reveal whether the device lost an entire final write after fsync."
@@ -53,6 +53,7 @@ final class VerifyCommand implements Callable<Integer> {
             try (SegmentInspection segments = store.segments(replica)) {
                 faults.addAll(segments.verify());
             }
+            faults.addAll(store.compacted(replica).verify());
         }
         terminal.line("partitions: " + replicas.size());
     }

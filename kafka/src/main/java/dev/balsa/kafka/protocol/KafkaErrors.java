@@ -30,6 +30,7 @@ public final class KafkaErrors {
             case INVALID_PARTITIONS -> Errors.INVALID_PARTITIONS;
             case INVALID_REPLICATION_FACTOR, TOO_FEW_BROKERS -> Errors.INVALID_REPLICATION_FACTOR;
             case INVALID_CONFIG -> Errors.INVALID_CONFIG;
+            case POLICY_VIOLATION -> Errors.POLICY_VIOLATION;
             case OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
             case RECORD_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
             case INVALID_RECORD -> Errors.INVALID_RECORD;
