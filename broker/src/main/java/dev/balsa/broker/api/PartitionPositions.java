@@ -18,6 +18,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Linearizable offset lookups at partition leaders, for consumer lag and offset resets. Thread-safe. */
@@ -100,14 +101,22 @@ public final class PartitionPositions {
         } else if (ageOffset >= end) {
             onValue.accept(new Position(start, end, 0, 0));
         } else {
-            // A limit of one byte reads exactly one batch.
-            replica.read(new ReadRequest(ageOffset, 1, true, 0, Isolation.READ_UNCOMMITTED, outcome -> {
-                switch (outcome) {
-                    case ReadOutcome.Found found -> onValue.accept(new Position(start, end, ageMs(found.batches()), 0));
-                    case ReadOutcome.Failed(Failure failure) -> onFailure.accept(failure);
-                }
-            }));
+            readAge(replica, ageOffset, ageMs -> onValue.accept(new Position(start, end, ageMs, 0)), onFailure);
         }
+    }
+
+    private void readAge(PartitionReplica replica, long offset, LongConsumer onValue, Consumer<Failure> onFailure) {
+        // A limit of one byte reads exactly one batch.
+        replica.read(new ReadRequest(offset, 1, true, 0, Isolation.READ_UNCOMMITTED, outcome -> {
+            switch (outcome) {
+                // The read has passed a gap at the end of the compacted prefix.
+                case ReadOutcome.Found found
+                when found.batches().isEmpty() && found.nextOffset() > offset ->
+                    readAge(replica, found.nextOffset(), onValue, onFailure);
+                case ReadOutcome.Found found -> onValue.accept(ageMs(found.batches()));
+                case ReadOutcome.Failed(Failure failure) -> onFailure.accept(failure);
+            }
+        }));
     }
 
     private long ageMs(List<ByteBuffer> batches) {

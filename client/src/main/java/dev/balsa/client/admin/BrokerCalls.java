@@ -260,6 +260,7 @@ final class BrokerCalls implements AutoCloseable {
                     REASON_RECORD_TOO_LARGE,
                     REASON_INVALID_RECORD,
                     REASON_INVALID_TIMESTAMP,
+                    REASON_POLICY_VIOLATION,
                     REASON_CORRUPT_BATCH,
                     REASON_INVALID_REQUEST,
                     REASON_OUT_OF_ORDER_SEQUENCE,

@@ -182,6 +182,7 @@ public record BrokerFailure(
                     REASON_RECORD_TOO_LARGE,
                     REASON_INVALID_RECORD,
                     REASON_INVALID_TIMESTAMP,
+                    REASON_POLICY_VIOLATION,
                     REASON_INVALID_REQUEST,
                     REASON_OUT_OF_ORDER_SEQUENCE,
                     REASON_PRODUCER_FENCED,
