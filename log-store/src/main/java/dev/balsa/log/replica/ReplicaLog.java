@@ -123,8 +123,15 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
         this.submitState = new SubmitState(this, recovered);
         this.journalState = new JournalState(this, recovered);
         this.segmentState = new SegmentState(this, recovered);
+        compacted.setListener(this::onPrefixChanged);
+    }
+
+    private void onPrefixChanged() {
         // A longer prefix may allow segments to be deleted.
-        compacted.setListener(() -> host.onCommitAdvanced(this));
+        host.onCommitAdvanced(this);
+        if (compacted.isCorrupt()) {
+            host.requestScrub(this);
+        }
     }
 
     public SubmitState submitState() {
@@ -245,7 +252,12 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
 
     @Override
     public void requireCompacted(long compactedOffset) {
+        boolean isChanged = requiredCompactedOffset != compactedOffset;
         requiredCompactedOffset = compactedOffset;
+        if (isChanged && missingCompactedOffset() > 0) {
+            // The scrubber keeps the list of corrupt logs.
+            host.requestScrub(this);
+        }
     }
 
     @Override
