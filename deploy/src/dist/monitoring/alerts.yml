@@ -114,6 +114,14 @@ groups:
           summary: '{{ $labels.instance }} cannot repair {{ $value }} corrupt ranges from its peers.'
           description: 'Run `balsa cluster disks`, and start the other replicas.'
 
+      - alert: BalsaCompactionFailing
+        expr: balsa_log_cleaner_failed_replicas > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot compact {{ $value }} replicas, which keep growing.'
+          description: 'Run `balsa cluster health` for the cause.'
+
       - alert: BalsaProduceErrors
         expr: |
           sum by (job) (rate(balsa_produce_errors_total[5m]))

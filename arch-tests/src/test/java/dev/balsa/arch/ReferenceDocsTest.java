@@ -120,6 +120,15 @@ class ReferenceDocsTest {
             case MESSAGE_TIMESTAMP_TYPE ->
                 "Whether records keep the producer's timestamp or get the leader's append time.";
             case MESSAGE_TIMESTAMP_AFTER_MAX_MS -> "How far a CreateTime timestamp may be ahead of the leader's clock.";
+            case CLEANUP_POLICY ->
+                "Whether retention deletes old records, and whether [compaction](../guides/compaction.md) removes superseded ones.";
+            case DELETE_RETENTION_MS ->
+                "How long a tombstone stays after compaction has removed the values of its key.";
+            case MIN_COMPACTION_LAG_MS -> "Age below which a record is not compacted.";
+            case MAX_COMPACTION_LAG_MS ->
+                "Age at which a record is compacted regardless of the dirty ratio, also on an idle partition.";
+            case MIN_CLEANABLE_DIRTY_RATIO ->
+                "Share of a partition's bytes that must be ready for compaction before it starts.";
         };
     }
 

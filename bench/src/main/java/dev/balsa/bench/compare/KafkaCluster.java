@@ -31,7 +31,7 @@ public final class KafkaCluster implements Cluster {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     /** The JVM flags of Kafka's start script and the same heap size as Balsa. */
-    private static final List<String> BENCHMARK_JVM_OPTIONS = List.of(
+    public static final List<String> BENCHMARK_JVM_OPTIONS = List.of(
             "-Xms1g",
             "-Xmx1g",
             "-XX:+UseG1GC",

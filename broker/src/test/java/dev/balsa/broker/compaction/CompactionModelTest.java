@@ -35,7 +35,7 @@ class CompactionModelTest {
     private static final int HISTORIES = Integer.getInteger("balsa.model.histories", 40);
     private static final long FIRST_SEED = Long.getLong("balsa.model.seed", 1);
     private static final int STEPS = 60;
-    private static final Path DIRECTORY = Path.of("/data/topics/keys-0");
+    private static final Path DIRECTORY = Path.of("/topics/keys-0");
     private static final GroupId GROUP = new GroupId(7);
 
     private final Map<String, Integer> totals = new TreeMap<>();
