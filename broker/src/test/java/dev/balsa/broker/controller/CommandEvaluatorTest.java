@@ -210,7 +210,7 @@ class CommandEvaluatorTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"retention.sm,did you mean retention.ms?", "cleanup.policy,valid options are retention.ms"})
+    @CsvSource({"retention.sm,did you mean retention.ms?", "compression.type,valid options are retention.ms"})
     void rejectsUnknownOptionWithSuggestion(String key, String advice) {
         for (ControllerCommand command : List.of(
                 new CreateTopic("t", 1, 1, Map.of(key, "1"), false),

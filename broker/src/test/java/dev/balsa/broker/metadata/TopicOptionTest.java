@@ -21,7 +21,10 @@ class TopicOptionTest {
         "segment.bytes, 1048576, 1048576",
         "segment.bytes, 1 MiB, 1048576",
         "segment.bytes, 2147483647, 2147483647",
-        "segment.ms, 1, 1"
+        "segment.ms, 1, 1",
+        "cleanup.policy, 'delete, compact,delete', 3",
+        "cleanup.policy, '', 0",
+        "min.cleanable.dirty.ratio, 0.01, 10000000"
     })
     void acceptsValuesInRange(String key, String text, long value) {
         assertEquals(value, TopicOption.of(key).orElseThrow().parse(text));
@@ -41,7 +44,10 @@ class TopicOptionTest {
         "max.message.bytes, 9MiB",
         "message.timestamp.type, 1",
         "message.timestamp.after.max.ms, -1",
-        "segment.ms, 0"
+        "segment.ms, 0",
+        "cleanup.policy, compress",
+        "min.cleanable.dirty.ratio, NaN",
+        "min.cleanable.dirty.ratio, 1.01"
     })
     void rejectsInvalidValuesWithAllowedRange(String key, String text) {
         TopicOption option = TopicOption.of(key).orElseThrow();
@@ -57,19 +63,18 @@ class TopicOptionTest {
         assertEquals(9, defaults.valueOf(TopicOption.RETENTION_MS, configs));
         assertEquals(5 << 20, defaults.valueOf(TopicOption.SEGMENT_BYTES, configs));
         assertEquals(
-                Map.of(
-                        "retention.bytes",
-                        "-1",
-                        "segment.bytes",
-                        "5242880",
-                        "segment.ms",
-                        "604800000",
-                        "max.message.bytes",
-                        "2000",
-                        "message.timestamp.type",
-                        "CreateTime",
-                        "message.timestamp.after.max.ms",
-                        "3600000"),
+                Map.ofEntries(
+                        Map.entry("retention.bytes", "-1"),
+                        Map.entry("segment.bytes", "5242880"),
+                        Map.entry("segment.ms", "604800000"),
+                        Map.entry("max.message.bytes", "2000"),
+                        Map.entry("message.timestamp.type", "CreateTime"),
+                        Map.entry("message.timestamp.after.max.ms", "3600000"),
+                        Map.entry("cleanup.policy", "delete"),
+                        Map.entry("delete.retention.ms", "86400000"),
+                        Map.entry("min.compaction.lag.ms", "0"),
+                        Map.entry("max.compaction.lag.ms", "9223372036854775807"),
+                        Map.entry("min.cleanable.dirty.ratio", "0.5")),
                 defaults.defaultsFor(configs));
     }
 }
