@@ -414,7 +414,10 @@ public final class PartitionReplica implements TransactionParticipant {
         public OptionalLong sleepNanos(long nowNanos) {
             boolean isSettled =
                     produces.isIdle() && reassignment.isSettled() && retention.isSettled() && pin.isSettled();
-            return isSettled ? reads.sleepNanos(nowNanos) : OptionalLong.empty();
+            OptionalLong nanos = isSettled ? reads.sleepNanos(nowNanos) : OptionalLong.empty();
+            return nanos.isEmpty()
+                    ? nanos
+                    : OptionalLong.of(Math.min(nanos.getAsLong(), retention.sleepNanos(nowNanos)));
         }
 
         @Override

@@ -75,6 +75,19 @@ public final class LogRetention {
         return isSettled;
     }
 
+    /**
+     * The time until the leader of a compacted partition has to check again, whose time limits must not depend on the number of
+     * idle partitions. Otherwise {@link Long#MAX_VALUE}.
+     */
+    public long sleepNanos(long nowNanos) {
+        if (checkedPolicy == null
+                || checkedPolicy.compaction() == null
+                || group.status().role() != Role.LEADER) {
+            return Long.MAX_VALUE;
+        }
+        return Math.max(POLL_INTERVAL_NANOS, followUps > 0 ? 0 : checkedNanos + checkNanos - nowNanos);
+    }
+
     public void tick(long nowNanos) {
         isSettled = false;
         if (hasPolled && nowNanos - lastPollNanos < POLL_INTERVAL_NANOS) {
