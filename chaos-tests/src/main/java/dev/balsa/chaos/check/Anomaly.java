@@ -36,6 +36,10 @@ public enum Anomaly {
     FENCING_VIOLATION(
             "fencing-violation", "a producer commits nothing after another has taken over its transactional id"),
     HANGING_TRANSACTION("hanging-transaction", "a healthy cluster ends a transaction within its timeout plus 5 s"),
+    WRONG_KEY(
+            "wrong-key",
+            "every replica of a compacted partition holds the latest value of each key and no deleted key"),
+    EARLY_TOMBSTONE_REMOVAL("early-tombstone-removal", "a tombstone stays readable for delete.retention.ms"),
     NONLINEAR_REGISTER("nonlinear-register", "metadata reads and writes are linearizable"),
     TWO_LEADERS("two-leaders", "a term has one leader"),
     FALSE_HEALTH("false-health", "a cluster that reports itself healthy survives the loss of any one broker"),

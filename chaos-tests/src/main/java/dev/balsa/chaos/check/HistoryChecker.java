@@ -100,6 +100,8 @@ public final class HistoryChecker {
                 new ReadCycle(historyIndex),
                 new FencingViolation(historyIndex),
                 new HangingTransaction(historyIndex),
+                new WrongKey(),
+                new EarlyTombstoneRemoval(),
                 new NonlinearRegister(historyIndex),
                 new TwoLeaders(),
                 new FalseHealth(),

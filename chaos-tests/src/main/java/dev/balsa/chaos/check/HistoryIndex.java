@@ -98,6 +98,8 @@ final class HistoryIndex {
                     HistoryEvent.Revoked _,
                     HistoryEvent.BrokerExited _,
                     HistoryEvent.HealthChecked _,
+                    HistoryEvent.KeysChecked _,
+                    HistoryEvent.TombstonesChecked _,
                     HistoryEvent.Note _ -> {}
         }
     }

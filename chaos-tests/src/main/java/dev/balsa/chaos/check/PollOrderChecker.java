@@ -155,6 +155,8 @@ abstract class PollOrderChecker implements Checker {
                     HistoryEvent.Joined _,
                     HistoryEvent.Began _,
                     HistoryEvent.HealthChecked _,
+                    HistoryEvent.KeysChecked _,
+                    HistoryEvent.TombstonesChecked _,
                     HistoryEvent.Note _ -> {}
         }
     }

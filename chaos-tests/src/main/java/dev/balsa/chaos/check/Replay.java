@@ -53,6 +53,8 @@ final class Replay {
                     HistoryEvent.Joined _,
                     HistoryEvent.Began _,
                     HistoryEvent.HealthChecked _,
+                    HistoryEvent.KeysChecked _,
+                    HistoryEvent.TombstonesChecked _,
                     HistoryEvent.Note _ -> observers.forEach(observer -> observer.onEvent(line, line.event()));
         }
     }

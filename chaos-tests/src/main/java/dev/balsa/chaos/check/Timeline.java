@@ -116,6 +116,8 @@ public final class Timeline implements Observer {
                     HistoryEvent.Joined _,
                     HistoryEvent.Began _,
                     HistoryEvent.HealthChecked _,
+                    HistoryEvent.KeysChecked _,
+                    HistoryEvent.TombstonesChecked _,
                     HistoryEvent.Note _ -> {}
         }
     }

@@ -21,6 +21,7 @@ import dev.balsa.chaos.run.ChaosRun;
 import dev.balsa.chaos.run.PlanShrinker;
 import dev.balsa.chaos.run.RunOptions;
 import dev.balsa.chaos.run.Scenario;
+import dev.balsa.chaos.workload.CompactionLoad;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
@@ -199,6 +200,9 @@ final class RunCommand implements Callable<Integer> {
                 LabSettings.of(home, brokers, privilegedFaults(plan).isEmpty() ? LabSettings.PLAIN_PROCESSES : network);
         if (secure) {
             lab = lab.secure();
+        }
+        if (load.kinds().contains(LoadKind.COMPACTION)) {
+            lab = lab.withOptions(CompactionLoad.BROKER_OPTIONS);
         }
         return new RunOptions(
                 scenario,

@@ -110,9 +110,9 @@ final class SimulateCommand implements Callable<Integer> {
 
     @Option(
             names = "--load",
-            paramLabel = "transactions|idle",
+            paramLabel = "transactions|compaction|idle",
             description =
-                    "With --cluster: run transactions and move replicas, or leave most partitions idle, instead of the default workload.")
+                    "With --cluster: run transactions and move replicas, write to compacted topics, or leave most partitions idle, instead of the default workload.")
     private @Nullable String load;
 
     @Option(
@@ -138,8 +138,11 @@ final class SimulateCommand implements Callable<Integer> {
         require(wholeClusters || !operatorFaults, "--operator-faults needs --cluster");
         require(wholeClusters || load == null, "--load needs --cluster");
         require(
-                load == null || load.equals(LoadKind.TRANSACTIONS.text()) || load.equals(LoadKind.IDLE.text()),
-                "--load must be transactions or idle, or omitted for the default workload");
+                load == null
+                        || load.equals(LoadKind.TRANSACTIONS.text())
+                        || load.equals(LoadKind.COMPACTION.text())
+                        || load.equals(LoadKind.IDLE.text()),
+                "--load must be transactions, compaction or idle, or omitted for the default workload");
         require(
                 !membership || (wholeClusters && !operatorFaults && load == null),
                 "--membership needs --cluster, without --operator-faults or --load");

@@ -165,6 +165,25 @@ public sealed interface HistoryEvent {
             @IfAbsent("[]") List<String> atRisk)
             implements HistoryEvent {}
 
+    /**
+     * The final read of one replica of a compacted partition, compared with the writes.
+     *
+     * @param wrong one description for each key whose state is wrong
+     */
+    record KeysChecked(
+            @SerializedName("k") String partition,
+            int broker,
+            @IfAbsent("[]") List<String> wrong) implements HistoryEvent {}
+
+    /**
+     * A fetch from a compacted partition, compared with the recent tombstones.
+     *
+     * @param missing one description for each tombstone that the response should have had
+     */
+    record TombstonesChecked(
+            @SerializedName("k") String partition,
+            @IfAbsent("[]") List<String> missing) implements HistoryEvent {}
+
     /** Free text that the checkers ignore. */
     record Note(String text, @IfAbsent("null") @Nullable Integer broker) implements HistoryEvent {}
 }

@@ -41,6 +41,8 @@ final class HistoryJson {
             Map.entry("exit", HistoryEvent.BrokerExited.class),
             Map.entry("join", HistoryEvent.Joined.class),
             Map.entry("health", HistoryEvent.HealthChecked.class),
+            Map.entry("keys", HistoryEvent.KeysChecked.class),
+            Map.entry("tombstones", HistoryEvent.TombstonesChecked.class),
             Map.entry("note", HistoryEvent.Note.class));
 
     private static final Map<Class<?>, String> EVENT_NAMES =

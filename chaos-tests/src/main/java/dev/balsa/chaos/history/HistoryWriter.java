@@ -110,6 +110,8 @@ public final class HistoryWriter implements HistoryRecorder, AutoCloseable {
                     HistoryEvent.Joined _,
                     HistoryEvent.Began _,
                     HistoryEvent.HealthChecked _,
+                    HistoryEvent.KeysChecked _,
+                    HistoryEvent.TombstonesChecked _,
                     HistoryEvent.Note _ -> append(event, 1);
         }
     }

@@ -6,6 +6,7 @@ import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Settings of a cluster under test.
@@ -68,6 +69,13 @@ public record LabSettings(
     /** Enables TLS, authentication and ACLs. */
     public LabSettings secure() {
         return new LabSettings(home, brokers, network, diskBytes, configs, patches, isShortLived, true);
+    }
+
+    /** Adds broker options. */
+    public LabSettings withOptions(Map<String, String> options) {
+        List<String> all = new ArrayList<>(configs);
+        options.forEach((key, value) -> all.add(key + "=" + value));
+        return new LabSettings(home, brokers, network, diskBytes, all, patches, isShortLived);
     }
 
     /** Prepends a class directory to the brokers' class path. */

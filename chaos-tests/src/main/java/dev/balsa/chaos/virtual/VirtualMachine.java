@@ -71,6 +71,7 @@ final class VirtualMachine {
     private @Nullable Backup backup;
     private boolean mayBeRolledBack;
     private boolean changesMembership;
+    private Map<String, String> extraOptions = Map.of();
     private int disruptions;
     private long operationsAtStart = -1;
     private long startupOperations;
@@ -105,6 +106,11 @@ final class VirtualMachine {
     /** Balances leaders within a simulated run, and rejoins with an empty disk after a decommission. */
     void enableMembershipChanges() {
         changesMembership = true;
+    }
+
+    /** Adds broker options for the following starts. */
+    void addOptions(Map<String, String> options) {
+        extraOptions = options;
     }
 
     /** Returns the broker's metadata; empty while there is no broker. */
@@ -204,6 +210,7 @@ final class VirtualMachine {
     private BrokerSettings settings() throws ConfigException {
         return BrokerSettings.of(new ConfigReader()
                 .overrides(mistake.options(id, brokers, Hosts::listener, Hosts::peerListener))
+                .overrides(extraOptions)
                 .overrides(Map.of(
                         "node.id",
                         Integer.toString(id),

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param brokers number of brokers, or 0 to derive it from the seed
  * @param faultsMs simulated duration of the fault phase
  * @param operatorFaults number of operator faults; if positive, brokers also crash during bootstrap
- * @param load the workload: {@code RAW}, {@code TRANSACTIONS} or {@code IDLE}
+ * @param load the workload: {@code RAW}, {@code TRANSACTIONS}, {@code COMPACTION} or {@code IDLE}
  * @param membership whether brokers are drained, decommissioned and added again, controllers change and replicas move
  * @param plan the fault plan, or null to generate it from the seed
  * @param lines receives every event as text; may be null

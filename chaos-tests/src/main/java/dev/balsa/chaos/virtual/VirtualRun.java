@@ -11,7 +11,9 @@ import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
+import dev.balsa.chaos.workload.CompactionLoad;
 import dev.balsa.chaos.workload.FinalCommittedReader;
+import dev.balsa.chaos.workload.FinalKeyReader;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.TransactionLoad;
@@ -80,6 +82,7 @@ public final class VirtualRun {
     private final VirtualAdmin admin;
     private final VirtualInjector injector;
     private final @Nullable VirtualMembership membership;
+    private final @Nullable CompactionLoad compaction;
     private final ClassicGroupOracle classicOracle = new ClassicGroupOracle();
     private final List<ClassicGroupClient> classicMembers = new ArrayList<>();
 
@@ -105,6 +108,10 @@ public final class VirtualRun {
                 machines.stream().map(VirtualMachine::id).toList(),
                 options.operatorFaults() > 0 || options.membership() ? OPERATOR_SLOWDOWN : 1);
         workload = new VirtualWorkload(context);
+        compaction = options.load() == LoadKind.COMPACTION ? new CompactionLoad(context.workload()) : null;
+        if (compaction != null) {
+            machines.forEach(machine -> machine.addOptions(CompactionLoad.BROKER_OPTIONS));
+        }
         adminProcess = context.newProcess();
         admin = new VirtualAdmin(adminProcess, context.workload(), machines);
         watcherProcess = context.newProcess();
@@ -168,7 +175,7 @@ public final class VirtualRun {
     }
 
     private static HistoryHeader.MinimumActivity minimumActivity(VirtualOptions options) {
-        if (options.load() == LoadKind.IDLE) {
+        if (options.load() == LoadKind.IDLE || options.load() == LoadKind.COMPACTION) {
             return new HistoryHeader.MinimumActivity(MIN_IDLE_OPERATIONS, 1);
         }
         return options.operatorFaults() > 0 || options.membership()
@@ -242,6 +249,8 @@ public final class VirtualRun {
         watcherProcess.start(watcher, () -> WATCH_PAUSE_MS * Math.ceilDiv(context.slowdown(), 2));
         if (hasTransactions) {
             workload.startTransactions();
+        } else if (compaction != null) {
+            workload.startCompaction(compaction);
         } else if (isIdle) {
             awaitQuiescence();
             workload.startIdle();
@@ -299,6 +308,20 @@ public final class VirtualRun {
             FinalCommittedReader reader = new FinalCommittedReader(process, context.workload());
             process.start(reader, () -> 1);
             await("the final read with read_committed is complete", FINAL_READ_MS, reader::isDone);
+        }
+        if (compaction != null) {
+            List<FinalKeyReader> keyReaders = compaction.finalReaders().stream()
+                    .map(factory -> {
+                        VirtualClientProcess process = context.newProcess();
+                        FinalKeyReader reader = factory.apply(process);
+                        process.start(reader, () -> 1);
+                        return reader;
+                    })
+                    .toList();
+            await(
+                    "every replica is fully compacted",
+                    SETTLE_MS,
+                    () -> keyReaders.stream().allMatch(FinalKeyReader::isDone));
         }
         // A returning witness quarantines its intact directory on purpose.
         if (!PlanGenerator.kindsOf(plan).contains(FaultKind.RESTORE_WITHOUT_WITNESS)) {

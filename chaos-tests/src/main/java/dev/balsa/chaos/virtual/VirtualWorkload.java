@@ -4,6 +4,7 @@ import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.CommittedReader;
+import dev.balsa.chaos.workload.CompactionLoad;
 import dev.balsa.chaos.workload.EndOffsetPoller;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.RawCommitter;
@@ -83,6 +84,18 @@ final class VirtualWorkload {
         add(1, "idle-sender", new Pace(200, 600, 1), process -> RawSender.forIdlePartitions(process, shared));
         add(2, "raw-read", new Pace(1, 100, 1), process -> new RawReader(process, shared, shared.partitions()));
         add(1, "ends", new Pace(200, 1_000, 1), process -> new EndOffsetPoller(process, shared));
+        clients.forEach(this::start);
+    }
+
+    /** Starts the workload for compacted topics, and a little traffic on the main topic. */
+    void startCompaction(CompactionLoad load) {
+        WorkloadContext shared = context.workload();
+        Pace steady = new Pace(1, 60, context.slowdown());
+        Pace slow = new Pace(1, 200, context.slowdown());
+        load.writers().forEach(factory -> add(1, "write-keys", slow, factory));
+        add(1, "read-keys", slow, load::scanner);
+        load.movers().forEach(factory -> add(1, "moves", new Pace(1, 2_000, 1), factory));
+        add(1, "raw-acks-all", steady, process -> new RawSender(process, shared, AckLevel.ALL));
         clients.forEach(this::start);
     }
 

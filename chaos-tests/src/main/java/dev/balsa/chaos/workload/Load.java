@@ -49,6 +49,7 @@ public final class Load implements AutoCloseable {
     private final HistoryWriter history;
     private final WorkloadContext context;
     private final Set<LoadKind> kinds;
+    private final CompactionLoad compaction;
     /** Stopped first, so that the other clients can read their records. */
     private final List<ClientRunner> senders = new ArrayList<>();
 
@@ -88,6 +89,7 @@ public final class Load implements AutoCloseable {
         this.kafkaBootstrap = kafkaBootstrap;
         this.history = history;
         this.context = WorkloadContext.of(history, topic, partitionCount, group);
+        this.compaction = new CompactionLoad(context);
         for (LoadKind kind : LoadKind.values()) {
             if (kinds.contains(kind)) {
                 add(kind, sendsPerSecond);
@@ -142,6 +144,7 @@ public final class Load implements AutoCloseable {
             }
             case KAFKA -> kafka(sendsPerSecond);
             case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Reassigner(process, context, admin()));
+            case COMPACTION -> compaction(sendsPerSecond);
             case TRANSACTIONS -> transactions(sendsPerSecond);
         }
     }
@@ -187,6 +190,19 @@ public final class Load implements AutoCloseable {
                         other(kind, QUERIES_PER_SECOND, process -> new KafkaMember(process, clients, protocol)));
             }
             other(kind, 1, process -> inspector(process, protocol.group(context.group())));
+}
+}
+
+    private void compaction(int sendsPerSecond) {
+        LoadKind kind = LoadKind.COMPACTION;
+        compaction
+                .writers()
+                .forEach(factory -> sender(kind, Math.ceilDiv(sendsPerSecond, SENDS_PER_TRANSACTION), raw(factory)));
+        other(kind, READS_PER_SECOND, raw(compaction::scanner));
+        compaction.movers().forEach(factory -> other(kind, 1, raw(factory)));
+        if (kinds.size() == 1) {
+            // The other checkers need traffic on the main topic.
+            sender(kind, sendsPerSecond, raw(process -> new RawSender(process, context, AckLevel.ALL)));
         }
     }
 
@@ -280,8 +296,28 @@ public final class Load implements AutoCloseable {
         for (TopicPartition partition : context.partitions()) {
             readAll(partition, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         }
+        if (kinds.contains(LoadKind.COMPACTION)) {
+            for (Function<ClientProcess, FinalKeyReader> factory : compaction.finalReaders()) {
+                readKeys(factory, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+            }
+        }
         if (kinds.contains(LoadKind.TRANSACTIONS) || kinds.contains(LoadKind.KAFKA)) {
             readCommitted(TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+        }
+    }
+
+    private void readKeys(Function<ClientProcess, FinalKeyReader> factory, long deadlineNanos) throws IOException {
+        AtomicReference<FinalKeyReader> created = new AtomicReference<>();
+        try (RealProcess process = new RealProcess(context.processes().getAndIncrement(), bootstrap, host -> {
+            created.set(factory.apply(host));
+            return created.get();
+        })) {
+            while (!Objects.requireNonNull(created.get()).isDone()) {
+                if (System.nanoTime() - deadlineNanos > 0) {
+                    throw new IOException("the final read timed out before every replica was fully compacted");
+                }
+                process.act();
+            }
         }
     }
 

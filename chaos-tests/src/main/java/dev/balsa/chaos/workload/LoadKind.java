@@ -20,6 +20,7 @@ public enum LoadKind {
     MEMBERSHIP("drains, controller changes, throttled rebalances and changes of the replication factor; not a default"),
     IDLE("one write every few seconds to each of many partitions, which quiesce in between; not a default"),
     KAFKA("producers, consumers, transactions and groups of every protocol, using kafka-clients; not a default"),
+    COMPACTION("values and tombstones on compacted topics, checked on every replica; not a default"),
     MOVES("leadership transfers and partition reassignments under load"),
     TRANSACTIONS(
             "transactions that commit, abort, time out and are fenced, with late requests, and read_committed consumers");
@@ -61,7 +62,7 @@ public enum LoadKind {
 
     /** Returns the default workloads: all that need no Kafka listener, keep the partitions busy, and leave brokers, controllers and other topics as they are. */
     public static Set<LoadKind> all() {
-        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA));
+        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION));
     }
 
     public static Optional<LoadKind> ofText(String text) {

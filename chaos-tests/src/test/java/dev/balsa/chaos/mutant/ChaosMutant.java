@@ -1,6 +1,7 @@
 package dev.balsa.chaos.mutant;
 
 import dev.balsa.chaos.check.Anomaly;
+import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.mutation.MutantCompiler;
 import dev.balsa.mutation.MutantCompiler.Edit;
 import java.io.IOException;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param finds the anomalies that count as detection; empty if a test detects it
  * @param simulatedFaults plan lines with which the whole-cluster simulator detects it; empty if that takes real
  *     processes or a test
- * @param needsTransactions whether the simulator must run the transactional workload
+ * @param load the workload that the simulator must run
  */
 record ChaosMutant(
         String name,
@@ -28,7 +29,7 @@ record ChaosMutant(
         @Nullable UnitTest test,
         Set<Anomaly> finds,
         List<String> simulatedFaults,
-        boolean needsTransactions) {
+        LoadKind load) {
     Map<String, byte[]> compile() throws IOException {
         return MutantCompiler.compile(name, Path.of("..", sourceFile), edits);
     }

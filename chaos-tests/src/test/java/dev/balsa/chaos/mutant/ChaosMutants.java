@@ -1,6 +1,7 @@
 package dev.balsa.chaos.mutant;
 
 import dev.balsa.chaos.check.Anomaly;
+import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.mutation.MutantCompiler.Edit;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +18,7 @@ import java.util.stream.Stream;
  * Loads the mutants in {@code src/mutants}, one per file. {@code #} lines describe the bug, {@code finds:} lists the
  * expected anomalies, {@code test:} names a module, test class and method, and {@code file:} the source file. {@code -}
  * lines are replaced by the following {@code +} lines. Each {@code simulate:} line is a fault in the plan that {@link
- * SimulatedMutantsTest} runs, and {@code load: transactions} selects its workload.
+ * SimulatedMutantsTest} runs, and {@code load:} selects its workload.
  */
 final class ChaosMutants {
     private static final String SUFFIX = ".mutant";
@@ -40,7 +41,7 @@ final class ChaosMutants {
         List<Edit> edits = new ArrayList<>();
         Set<Anomaly> finds = EnumSet.noneOf(Anomaly.class);
         List<String> simulatedFaults = new ArrayList<>();
-        boolean needsTransactions = false;
+        LoadKind load = LoadKind.RAW;
         UnitTest test = null;
         String sourceFile = "";
         StringBuilder original = new StringBuilder();
@@ -56,8 +57,8 @@ final class ChaosMutants {
                 test = new UnitTest(words.get(0), words.get(1), words.get(2));
             } else if (line.startsWith("simulate:")) {
                 simulatedFaults.add(line.substring("simulate:".length()).strip());
-            } else if (line.equals("load: transactions")) {
-                needsTransactions = true;
+            } else if (line.startsWith("load:")) {
+                load = LoadKind.ofText(words(line).getFirst()).orElseThrow();
             } else if (line.startsWith("file:")) {
                 sourceFile = line.substring("file:".length()).strip();
             } else if (line.startsWith("- ")) {
@@ -83,7 +84,7 @@ final class ChaosMutants {
                 test,
                 finds,
                 simulatedFaults,
-                needsTransactions);
+                load);
     }
 
     private static List<String> words(String line) {

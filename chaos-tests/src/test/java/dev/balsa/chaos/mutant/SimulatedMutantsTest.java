@@ -67,6 +67,15 @@ class SimulatedMutantsTest {
         }
     }
 
+    public static final class CompactionProbe extends Probe {
+        public CompactionProbe() {}
+
+        @Override
+        VirtualOptions options() {
+            return VirtualOptions.DEFAULT.withLoad(LoadKind.COMPACTION);
+        }
+    }
+
     static Stream<ChaosMutant> mutants() throws IOException {
         return ChaosMutants.all().stream()
                 .filter(mutant -> !mutant.simulatedFaults().isEmpty());
@@ -75,7 +84,11 @@ class SimulatedMutantsTest {
     @ParameterizedTest
     @MethodSource("mutants")
     void isDetected(ChaosMutant mutant) throws Exception {
-        Probe original = mutant.needsTransactions() ? new TransactionProbe() : new Probe();
+        Probe original = switch (mutant.load()) {
+            case TRANSACTIONS -> new TransactionProbe();
+            case COMPACTION -> new CompactionProbe();
+            default -> new Probe();
+        };
         try (MutantLoader loader = new MutantLoader(mutant.compile())) {
             @SuppressWarnings("unchecked")
             var mutated = (BiFunction<Long, List<String>, List<String>>) loader.newInstance(original.getClass());

@@ -1,0 +1,72 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.client.TopicPartition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * The workload for compacted topics. It has two topics of one partition each: one removes tombstones at once, so that every
+ * absence of a replica is longer than {@code delete.retention.ms}, and the other must keep them.
+ */
+public final class CompactionLoad {
+    /** Broker options that make passes frequent and split them. */
+    public static final Map<String, String> BROKER_OPTIONS =
+            Map.of("log.retention.check.interval.ms", "500", "log.cleaner.dedupe.buffer.size", "1KiB");
+
+    private static final List<Long> DELETE_RETENTION_MS = List.of(0L, 6_000L);
+
+    /** @param context names the topic */
+    record Topic(WorkloadContext context, long deleteRetentionMs, KeyLedger ledger) {
+        TopicPartition partition() {
+            return context.partition(0);
+        }
+    }
+
+    private final List<Topic> topics;
+
+    public CompactionLoad(WorkloadContext main) {
+        this.topics = DELETE_RETENTION_MS.stream()
+                .map(retentionMs -> {
+                    String name = main.topic() + "-compacted-" + retentionMs;
+                    WorkloadContext context = new WorkloadContext(
+                            main.history(),
+                            name,
+                            List.of(new TopicPartition(name, 0)),
+                            main.group(),
+                            main.processes(),
+                            main.values());
+                    return new Topic(context, retentionMs, new KeyLedger());
+                })
+                .toList();
+    }
+
+    /** A plain and a transactional writer for each topic. */
+    public List<Function<ClientProcess, RawClient>> writers() {
+        List<Function<ClientProcess, RawClient>> factories = new ArrayList<>();
+        for (Topic topic : topics) {
+            factories.add(process -> new KeyWriter(process, topic, false));
+            factories.add(process -> new KeyWriter(process, topic, true));
+        }
+        return factories;
+    }
+
+    /** Reads the topic that keeps its tombstones, over and over. */
+    public RawClient scanner(ClientProcess process) {
+        return new KeyScanner(process, topics.getLast());
+    }
+
+    public List<Function<ClientProcess, RawClient>> movers() {
+        return topics.stream()
+                .<Function<ClientProcess, RawClient>>map(topic -> process -> new ReplicaMover(process, topic.context()))
+                .toList();
+    }
+
+    /** The final read of each topic, which may start once the writers have stopped. */
+    public List<Function<ClientProcess, FinalKeyReader>> finalReaders() {
+        return topics.stream()
+                .<Function<ClientProcess, FinalKeyReader>>map(topic -> process -> new FinalKeyReader(process, topic))
+                .toList();
+    }
+}

@@ -1,0 +1,121 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.proto.v1.GetMetadataRequest;
+import dev.balsa.proto.v1.GetMetadataResponse;
+import dev.balsa.proto.v1.MetadataServiceGrpc;
+import dev.balsa.proto.v1.PartitionServiceGrpc;
+import dev.balsa.proto.v1.TransferLeadershipRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The final read of a compacted topic. It makes each replica the leader in turn and checks every key, until the replica holds
+ * one record per key and no tombstone. So it also shows that both time limits hold on an idle partition.
+ */
+public final class FinalKeyReader extends KeyReader {
+    private static final long BACKOFF_MS = 500;
+
+    private final Set<Integer> compactedBrokers = new TreeSet<>();
+    private boolean isDone;
+    private @Nullable List<KeyLedger.Read> previous;
+
+    FinalKeyReader(ClientProcess process, CompactionLoad.Topic topic) {
+        super(process, topic);
+    }
+
+    public boolean isDone() {
+        return isDone;
+    }
+
+    @Override
+    public void act() {
+        if (isDone) {
+            backOff();
+            return;
+        }
+        call(
+                MetadataServiceGrpc.getGetMetadataMethod(),
+                GetMetadataRequest.newBuilder().addTopics(context.topic()).build(),
+                this::checkNextReplica,
+                failure -> backOff());
+    }
+
+    private void checkNextReplica(GetMetadataResponse metadata) {
+        if (metadata.getTopicsCount() == 0
+                || metadata.getTopics(0).getPartitions(0).getTargetReplicasCount() > 0) {
+            backOff();
+            return;
+        }
+        Optional<Integer> next = metadata.getTopics(0).getPartitions(0).getReplicasList().stream()
+                .filter(broker -> !compactedBrokers.contains(broker))
+                .findFirst();
+        if (next.isEmpty()) {
+            isDone = true;
+            endTurn();
+            return;
+        }
+        call(
+                PartitionServiceGrpc.getTransferLeadershipMethod(),
+                TransferLeadershipRequest.newBuilder()
+                        .setTarget(RawProduce.wire(topic.partition()))
+                        .setToBroker(next.get())
+                        .build(),
+                response -> read(next.get(), response.getLeaderEpoch(), 0, new ArrayList<>()),
+                failure -> backOff());
+    }
+
+    private void read(int broker, int epoch, long offset, List<KeyLedger.Read> all) {
+        fetch(
+                offset,
+                (data, records) -> {
+                    all.addAll(records);
+                    if (data.getLeaderEpoch() != epoch || data.getLastStableOffset() < data.getHighWatermark()) {
+                        backOff();
+                    } else if (data.getNextOffset() < data.getHighWatermark()) {
+                        read(broker, epoch, data.getNextOffset(), all);
+                    } else {
+                        check(broker, all);
+                    }
+                },
+                failure -> {
+                    if (failure.is(ErrorReason.OFFSET_OUT_OF_RANGE)) {
+                        report(broker, List.of("the log start offset has advanced"));
+                    }
+                    backOff();
+                });
+    }
+
+    private void check(int broker, List<KeyLedger.Read> all) {
+        List<String> wrong = topic.ledger().wrongKeys(all);
+        // A read that overlaps two passes may see a value and miss its tombstone, but not twice in the same way.
+        boolean isStable = all.equals(previous);
+        previous = all;
+        long liveKeys = all.stream()
+                .filter(record -> record.value() != KeyLedger.TOMBSTONE)
+                .map(KeyLedger.Read::key)
+                .distinct()
+                .count();
+        if (wrong.isEmpty() ? liveKeys == all.size() : isStable) {
+            report(broker, wrong);
+            endTurn();
+        } else {
+            backOff();
+        }
+    }
+
+    private void report(int broker, List<String> wrong) {
+        context.history().event(new HistoryEvent.KeysChecked(topic.partition().toString(), broker, wrong));
+        compactedBrokers.add(broker);
+        previous = null;
+    }
+
+    private void backOff() {
+        process.schedule(BACKOFF_MS, this::endTurn);
+    }
+}
