@@ -16,6 +16,7 @@ WORK = Path(sys.argv[1])
 IS_LONG = "--long" in sys.argv
 JAVA = Path(os.environ["JAVA_HOME"], "bin", "java") if "JAVA_HOME" in os.environ else "java"
 SMOKE_TOPICS = "data echo max min min-suppressed min-raw dif sum sws-raw sws-suppressed cnt avg tagg fk".split()
+CONSUMED = {}
 harness.TIMEOUT_SECONDS = 600 if IS_LONG else 240
 
 
@@ -60,7 +61,22 @@ def compaction(cluster):
     check("Data verification is completed" in output and " 0 mismatches" in output, output)
     reduction = float(re.search(r"\(([\d.,]+)% reduction", output)[1].replace(",", "."))
     check(reduction > 50, f"the reduction is only {reduction} %")
+    topic = next(word for word in " ".join(cluster.balsa("topic", "list").finish()).split() if word.startswith("log-cleaner-test"))
+    consumed = cluster.balsa("consume", topic, "--from", "earliest", "--until-end", "--format", "%o\\n").finish()
+    check(len(consumed) < records / 2 and int(consumed[-1]) == records - 1, f"balsa consume printed {len(consumed)} offsets")
+    CONSUMED[f"{topic}-0"] = consumed
     return f"{records} records, {reduction} % reduction"
+
+
+def inspect(cluster):
+    """Compares the files of the stopped brokers with what was consumed. The topic has one replica."""
+    data = sorted(cluster.directory.glob("broker-*/data"))
+    cluster.balsa("log", "verify", *data).finish()
+    for partition, consumed in CONSUMED.items():
+        dumped = [line.split("\t")[1] for line in cluster.balsa("log", "dump", *data, "-p", partition, "--records").finish()]
+        check(dumped == sorted(set(dumped), key=int) and dumped[-1] == consumed[-1], f"the dump of {partition} is incomplete")
+        listing = cluster.balsa("log", "dump", *data, "-p", partition, "--entries").finish()
+        check(any(".compacted: " in line for line in listing), f"the dump of {partition} lists no compacted file")
 
 
 def word_count(cluster):
@@ -173,6 +189,8 @@ def main():
                 running = [pool.submit(run, name, part) for name, part in stage.items() if not wanted or name in wanted]
             for result in running:
                 result.result()
+        cluster.balsa("down").finish()
+        inspect(cluster)
     except Failure:
         print(*cluster.warnings(), sep="\n", file=sys.stderr)
         raise

@@ -365,6 +365,9 @@ public final class PartitionReplica implements TransactionParticipant {
                 }
                 recordBytes += EntryFrame.recordCount(entry) > 0 ? entry.sizeBytes() : 0;
             }
+            if (leadership.isLeaderIn(entries.getLast().term())) {
+                compaction.requireLogCoversPrefix(reads.highWatermark());
+            }
             publish();
             produces.afterCommit();
             reads.afterCommit(recordBytes);

@@ -97,6 +97,20 @@ public final class ReplicaCompaction implements CleanableReplica, ProducerSnapsh
         }
     }
 
+    /**
+     * Halts a leader whose prefix is ahead of its log, since the prefix would hide new records. Only a forced recovery in the
+     * middle of a snapshot transfer elects such a replica.
+     *
+     * @param highWatermark after an entry of this leader's term
+     */
+    public void requireLogCoversPrefix(long highWatermark) {
+        if (highWatermark < log.compacted().endOffset()) {
+            throw new IllegalStateException("the log ends at offset " + highWatermark + ", but records up to offset "
+                    + log.compacted().endOffset()
+                    + " are compacted; save them with balsa log dump --records and recreate the topic");
+        }
+    }
+
     public void onHalt() {
         isHalted = true;
         cleaner.remove(group.id());
