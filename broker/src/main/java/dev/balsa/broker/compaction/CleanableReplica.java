@@ -1,6 +1,5 @@
 package dev.balsa.broker.compaction;
 
-import dev.balsa.broker.partition.producerstate.AbortedTransactions;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.retention.RetentionPolicy;
 import java.util.List;
@@ -15,7 +14,7 @@ public interface CleanableReplica {
      * @param tombstoneOffset tombstones below it may be removed
      * @param aborted complete below the boundary, for records that the prefix does not cover
      */
-    record Target(long boundaryOffset, long tombstoneOffset, AbortedTransactions aborted) {}
+    record Target(long boundaryOffset, long tombstoneOffset, AbortedLookup aborted) {}
 
     PartitionLog log();
 

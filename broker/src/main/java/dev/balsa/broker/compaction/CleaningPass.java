@@ -33,11 +33,6 @@ final class CleaningPass implements AutoCloseable {
         StoredEntries read(long offset, int maxBytes) throws IOException;
     }
 
-    /** Finds the aborted batches of an offset range in the segments. */
-    interface Aborted {
-        Predicate<StoredEntry> between(long fromOffset, long toOffset);
-    }
-
     /**
      * @param boundaryOffset clean up to here: the end of a batch, and at most the last stable offset
      * @param tombstoneHorizon remove the tombstones below this offset, which is at most the prefix's clean offset
@@ -61,7 +56,7 @@ final class CleaningPass implements AutoCloseable {
 
     private final CompactedLog log;
     private final Segments segments;
-    private final Aborted aborted;
+    private final AbortedLookup aborted;
     private final Goal goal;
     private final LongSupplier clockMs;
     private final CompactedPrefix original;
@@ -85,7 +80,8 @@ final class CleaningPass implements AutoCloseable {
     private long readBytes;
     private long writtenBytes;
 
-    CleaningPass(CompactedLog log, Segments segments, Aborted aborted, Goal goal, SipHash hash, LongSupplier clockMs) {
+    CleaningPass(
+            CompactedLog log, Segments segments, AbortedLookup aborted, Goal goal, SipHash hash, LongSupplier clockMs) {
         this.log = log;
         this.segments = segments;
         this.aborted = aborted;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.compaction;
 
-import dev.balsa.broker.partition.producerstate.AbortedTransactions;
 import dev.balsa.broker.retention.RetentionClock;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
@@ -217,14 +216,14 @@ public final class LogCleaner implements AutoCloseable {
         private final long startNanos = clock.nanos();
         private boolean isEnded;
 
-        Pass(CleanerWork work, CleaningPass.Goal goal, AbortedTransactions aborted) {
+        Pass(CleanerWork work, CleaningPass.Goal goal, AbortedLookup aborted) {
             this.work = work;
             this.goal = goal;
             PartitionLog log = work.replica.log();
             this.cleaning = new CleaningPass(
                     log.compacted(),
                     log::readFromOffset,
-                    (from, to) -> aborted.between(from, to)::contains,
+                    aborted,
                     goal,
                     new SipHash(secrets.getAsLong(), secrets.getAsLong()),
                     wallClock::nowMs);

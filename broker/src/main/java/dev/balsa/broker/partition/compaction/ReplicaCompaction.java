@@ -1,12 +1,15 @@
 package dev.balsa.broker.partition.compaction;
 
+import dev.balsa.broker.compaction.AbortedLookup;
 import dev.balsa.broker.compaction.CleanableReplica;
 import dev.balsa.broker.compaction.LogCleaner;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Target;
+import dev.balsa.broker.partition.producerstate.AbortedTransactions;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.CompactionState;
 import dev.balsa.broker.partition.producerstate.ProducerSnapshots;
 import dev.balsa.log.entry.AppendState;
+import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.ReplicaId;
@@ -17,6 +20,7 @@ import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +31,13 @@ import org.jspecify.annotations.Nullable;
  * loop only, except for the methods of {@link CleanableReplica}.
  */
 public final class ReplicaCompaction implements CleanableReplica, ProducerSnapshots.Prefix {
+    private record Aborted(AbortedTransactions transactions) implements AbortedLookup {
+        @Override
+        public Predicate<StoredEntry> between(long fromOffset, long toOffset) {
+            return transactions.between(fromOffset, toOffset)::contains;
+        }
+    }
+
     private final RaftGroup group;
     private final PartitionLog log;
     private final CommittedProducers producers;
@@ -55,7 +66,7 @@ public final class ReplicaCompaction implements CleanableReplica, ProducerSnapsh
         this.cleaner = cleaner;
         this.policy = policy;
         this.recoveredIndex = log.storedIndex();
-        this.target = new Target(0, 0, producers.transactions().aborted());
+        this.target = new Target(0, 0, new Aborted(producers.transactions().aborted()));
     }
 
     /** Call it at startup and whenever the producer state, the leader or the configuration has changed. */
@@ -71,7 +82,7 @@ public final class ReplicaCompaction implements CleanableReplica, ProducerSnapsh
         Target next = new Target(
                 state.boundaryOffset(),
                 state.tombstoneOffset(),
-                producers.transactions().aborted());
+                new Aborted(producers.transactions().aborted()));
         if (!isSubmitted || !next.equals(target)) {
             target = next;
             submit();
