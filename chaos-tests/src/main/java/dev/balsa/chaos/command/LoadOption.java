@@ -16,7 +16,8 @@ final class LoadOption {
             names = "--load",
             paramLabel = "NAME,...",
             split = ",",
-            description = "Workloads to run, see balsa chaos list (default: all but membership, compaction, idle and kafka).")
+            description =
+                    "Workloads to run, see balsa chaos list (default: all but membership, compaction, idle and kafka).")
     private List<String> names = new ArrayList<>();
 
     /** @throws CommandFailure if a workload name is unknown */

@@ -7,6 +7,7 @@ import io.grpc.HandlerRegistry;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import java.io.File;
@@ -101,6 +102,8 @@ final class VirtualServer extends Server {
     /** Builds a simulated server. Executors, limits and transport security do not apply. */
     static final class Builder extends ServerBuilder<Builder> {
         private final VirtualServer server;
+        private final List<ServerServiceDefinition> services = new ArrayList<>();
+        private final List<ServerInterceptor> interceptors = new ArrayList<>();
 
         Builder(VirtualNetwork network, VirtualProcess process, String endpoint, int port) {
             this.server = new VirtualServer(network, process, endpoint, port);
@@ -118,9 +121,7 @@ final class VirtualServer extends Server {
 
         @Override
         public Builder addService(ServerServiceDefinition service) {
-            service.getMethods()
-                    .forEach(method ->
-                            server.methods.put(method.getMethodDescriptor().getFullMethodName(), method));
+            services.add(service);
             return this;
         }
 
@@ -131,7 +132,8 @@ final class VirtualServer extends Server {
 
         @Override
         public Builder intercept(ServerInterceptor interceptor) {
-            throw new UnsupportedOperationException("interceptors are not supported in simulation");
+            interceptors.add(interceptor);
+            return this;
         }
 
         @Override
@@ -156,6 +158,10 @@ final class VirtualServer extends Server {
 
         @Override
         public Server build() {
+            services.forEach(service -> ServerInterceptors.intercept(service, interceptors)
+                    .getMethods()
+                    .forEach(method ->
+                            server.methods.put(method.getMethodDescriptor().getFullMethodName(), method)));
             return server;
         }
     }

@@ -190,8 +190,8 @@ public final class Load implements AutoCloseable {
                         other(kind, QUERIES_PER_SECOND, process -> new KafkaMember(process, clients, protocol)));
             }
             other(kind, 1, process -> inspector(process, protocol.group(context.group())));
-}
-}
+        }
+    }
 
     private void compaction(int sendsPerSecond) {
         LoadKind kind = LoadKind.COMPACTION;
