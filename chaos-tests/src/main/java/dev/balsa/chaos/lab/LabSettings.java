@@ -75,7 +75,7 @@ public record LabSettings(
     public LabSettings withOptions(Map<String, String> options) {
         List<String> all = new ArrayList<>(configs);
         options.forEach((key, value) -> all.add(key + "=" + value));
-        return new LabSettings(home, brokers, network, diskBytes, all, patches, isShortLived);
+        return new LabSettings(home, brokers, network, diskBytes, all, patches, isShortLived, isSecure);
     }
 
     /** Prepends a class directory to the brokers' class path. */
