@@ -5,6 +5,7 @@ import itertools
 import threading
 from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import grpc
 from balsa import Admin, TopicPartition, partition_for_key
@@ -43,8 +44,14 @@ class Failover:
         self.stop_reading = threading.Event()
         self.tasks = []
 
+    def channel_to(self, address):
+        if not self.cluster.security:
+            return grpc.insecure_channel(address)
+        files = [Path(self.cluster.security[name]) for name in ("ca_file", "key_file", "certificate_file")]
+        return grpc.secure_channel(address, grpc.ssl_channel_credentials(*(file.read_bytes() for file in files)))
+
     def write(self, driver):
-        options = {"bootstrap": self.cluster.bootstrap}
+        options = self.cluster.connection
         if driver.language == "java":
             producers = {codec: driver.create("producer", compression=codec, **options) for codec in CODECS}
         else:
@@ -70,7 +77,7 @@ class Failover:
         while not self.stop_reading.is_set():
             consumer = driver.create(
                 "consumer",
-                bootstrap=self.cluster.bootstrap,
+                **self.cluster.connection,
                 group=GROUP,
                 auto_offset_reset="earliest",
                 commit_on_revoke=True,
@@ -177,7 +184,7 @@ class Failover:
             request = fetch_pb2.FetchRequest(
                 partitions=[{"target": {"topic": TOPIC}, "max_bytes": 3 << 20}], format="RECORD_FORMAT_ENCODED"
             )
-            with grpc.insecure_channel(self.cluster.addresses[leader - 1]) as channel:
+            with self.channel_to(self.cluster.addresses[leader - 1]) as channel:
                 call = channel.unary_unary("/balsa.v1.FetchService/Fetch")
                 with contextlib.suppress(grpc.RpcError):
                     response = fetch_pb2.FetchResponse.FromString(call(request.SerializeToString(), timeout=10))
@@ -189,5 +196,5 @@ class Failover:
 
 
 def test_mixed_group_survives_leader_kills(cluster, writers, readers):
-    with Admin(cluster.bootstrap) as admin:
+    with Admin(**cluster.python_options()) as admin:
         Failover(cluster, admin).run(writers, readers)

@@ -13,6 +13,9 @@ import threading
 import time
 from pathlib import Path
 
+from balsa import Security
+from identities import Identities
+
 LANGUAGES = ["java", "python", "typescript"]
 HERE = Path(__file__).resolve().parent
 # Only failing tests wait this long.
@@ -39,18 +42,32 @@ def until(condition, description):
 
 
 class Cluster:
-    """Three broker processes."""
+    """Three broker processes. security holds the administrator's driver options, or None for plaintext."""
 
-    def __init__(self, state, port):
+    def __init__(self, state, port, secure):
         self.state = state
         self.port = port
         self.addresses = [f"127.0.0.1:{port + index}" for index in range(3)]
         self.bootstrap = ",".join(self.addresses)
+        self.identities = Identities(state / "cluster/security", state.parent / "identities") if secure else None
+        self.security = self.identities.administrator if secure else None
+
+    @property
+    def connection(self):
+        """The options of a driver's client."""
+        return {"bootstrap": self.bootstrap} | ({"security": self.security} if self.security else {})
+
+    def python_options(self, **overrides):
+        """The same options for a Python client in this process."""
+        return self.connection | {"security": self.security and Security(**self.security)} | overrides
 
     def start(self):
         # The long election timeout prevents elections on a starved machine. A killed leader is replaced sooner.
         options = ["election.timeout.ms=4000", "group.min.session.timeout.ms=1000", "auto.create.topics.enable=false"]
-        self._balsa("up", "--port", str(self.port), *(f"--config={option}" for option in options))
+        if self.identities:
+            options += self.identities.prepare_broker_options()
+        secure = ["--secure"] if self.identities else []
+        self._balsa("up", "--port", str(self.port), *secure, *(f"--config={option}" for option in options))
 
     def kill(self, broker):
         pid = (self.state / f"cluster/broker-{broker}/pid").read_text().split()[0]
@@ -72,6 +89,7 @@ class ClientError(Exception):
     def __init__(self, op, error):
         super().__init__(f"{op} failed: {error}")
         self.reason = error["reason"]
+        self.message = error["message"]
 
 
 class Driver:
@@ -109,7 +127,7 @@ class Driver:
 
     def create(self, kind, **options):
         name = f"{kind}-{next(self._ids)}"
-        self.execute(kind, id=name, **options)
+        self.execute(kind, id=name, **{field: value for field, value in options.items() if value is not None})
         return {"admin": Client, "producer": Producer, "consumer": Consumer}[kind](self, name)
 
     @contextlib.contextmanager
@@ -202,12 +220,12 @@ def poll_until(consumers, condition, description):
 class PortForward:
     """Forwards TCP connections to one broker, and can drop its responses."""
 
-    def __init__(self, address):
-        host, port = address.split(":")
-        self._target = (host, int(port))
-        self._listener = socket.create_server(("127.0.0.1", 0))
+    def __init__(self, address, host):
+        target, port = address.split(":")
+        self._target = (target, int(port))
+        self._listener = socket.create_server((host, 0))
         self._sockets = []
-        self.address = f"127.0.0.1:{self._listener.getsockname()[1]}"
+        self.address = f"{host}:{self._listener.getsockname()[1]}"
         self.drop_responses = False
         self.response_bytes = 0
         threading.Thread(target=self._accept, daemon=True).start()

@@ -14,6 +14,7 @@ from pathlib import Path
 
 import failover
 import python_client
+import security
 import suite
 import transactions
 from harness import HERE, LANGUAGES, Cluster, Driver
@@ -43,7 +44,8 @@ def run_language(language, cluster, start_driver, pattern, stopping):
             test(context)
 
     results = []
-    modules = [suite, transactions] + ([python_client] if language == "python" else [])
+    modules = [suite, transactions] + ([security] if cluster.security else [])
+    modules += [python_client] if language == "python" else []
     for test in (test for module in modules for test in tests_of(module, pattern)):
         if language in getattr(test, "languages", LANGUAGES) and not stopping.is_set():
             results.append(attempt(language, test, lambda: run(test)))
@@ -87,13 +89,14 @@ def main():
     parser = argparse.ArgumentParser(prog="run", description="Runs the client conformance suite.")
     parser.add_argument("languages", nargs="*", default=LANGUAGES, help=f"default: {' '.join(LANGUAGES)}")
     parser.add_argument("-k", default="", metavar="REGEX", help="run only the tests whose name matches")
+    parser.add_argument("--secure", action="store_true", help="use TLS and ACLs, and add the tests of security.py")
     parser.add_argument("--port", type=int, default=19592, help="the first broker's port (default: 19592)")
     parser.add_argument("--work", type=Path, required=True, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     if unknown := set(arguments.languages) - set(LANGUAGES):
         parser.error(f"unknown languages {sorted(unknown)}; choose from {LANGUAGES}")
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    cluster = Cluster(arguments.work / "state", arguments.port)
+    cluster = Cluster(arguments.work / "state", arguments.port, arguments.secure)
     results = run_all(arguments.languages, cluster, arguments.work, arguments.k)
     if not all(results):
         for log in sorted(arguments.work.rglob("*.log")):

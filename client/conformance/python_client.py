@@ -3,7 +3,7 @@
 import subprocess
 import sys
 
-from balsa import Admin, BalsaError, Consumer, Producer, TopicPartition
+from balsa import Acl, Admin, BalsaError, Consumer, Producer, Security, TopicPartition
 from harness import PATIENCE, equal, until
 from suite import numbers
 
@@ -17,12 +17,30 @@ def raised(action, kind=BalsaError):
 
 
 def consumer_of(t, **options):
-    return Consumer(t.cluster.bootstrap, group=t.name, auto_offset_reset="earliest", **options)
+    return Consumer(**t.cluster.python_options(), group=t.name, auto_offset_reset="earliest", **options)
+
+
+def producer_code(t):
+    security = t.cluster.security and f"balsa.Security(**{t.cluster.security!r})"
+    return f"balsa.Producer({t.cluster.bootstrap!r}, security={security}, linger=100)"
+
+
+def test_invalid_security_options_are_rejected_before_any_request(t):
+    def admin(**options):
+        return Admin("localhost:1", security=Security(**options))
+
+    assert "belong together" in str(raised(lambda: admin(user="a"), ValueError))
+    assert "cannot read missing.pem" in str(raised(lambda: admin(ca_file="missing.pem"), ValueError))
+    assert "no PEM certificate" in str(raised(lambda: admin(ca_file=__file__), ValueError))
+    assert "resource_name" in str(raised(lambda: Acl("User:a", "READ", "TOPIC"), ValueError))
+    assert "hidden" not in repr([Security(user="a", password="hidden"), Security(token="hidden")])
+    with admin(token=lambda: 1 / 0) as failing:
+        equal(raised(failing.list_topics).reason, "CREDENTIALS_MISSING")
 
 
 def test_send_reports_permanent_errors_at_once(t):
     t.topic()
-    with Producer(t.cluster.bootstrap, max_block=float("inf")) as producer:
+    with Producer(**t.cluster.python_options(), max_block=float("inf")) as producer:
         equal(raised(lambda: producer.send(t.name + "-missing", b"")).reason, "UNKNOWN_TOPIC")
         equal(raised(lambda: producer.send(t.name, b"", partition=1)).reason, "UNKNOWN_PARTITION")
         equal(raised(lambda: producer.send(t.name, bytes(9 << 20))).reason, "RECORD_TOO_LARGE")
@@ -32,7 +50,7 @@ def test_send_reports_permanent_errors_at_once(t):
 def test_buffer_is_bounded_and_close_tells_sent_from_unsent(t):
     t.topic()
     forward, options = t.port_forward()
-    with Producer(**options, buffer_size=10_000, max_block=3) as producer:
+    with Producer(**t.cluster.python_options(**options), buffer_size=10_000, max_block=3) as producer:
 
         def connect():
             # max_block also limits the first lookup of the topic.
@@ -52,14 +70,14 @@ def test_buffer_is_bounded_and_close_tells_sent_from_unsent(t):
 
 
 def test_exit_flushes_the_producer(t):
-    program = f"import balsa; balsa.Producer({t.cluster.bootstrap!r}, linger=100).send({t.topic()!r}, b'')"
+    program = f"import balsa; {producer_code(t)}.send({t.topic()!r}, b'')"
     subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE)
     equal(t.end_offset(), 1)
 
 
 def test_callback_that_exits_does_not_stop_the_producer(t):
     program = (
-        f"import balsa, sys; p = balsa.Producer({t.cluster.bootstrap!r}, linger=100); topic = {t.topic()!r}; "
+        f"import balsa, sys; p = {producer_code(t)}; topic = {t.topic()!r}; "
         "p.send(topic, b'').add_done_callback(lambda _: sys.exit(1)); p.flush(); p.send(topic, b''); p.close()"
     )
     subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE, capture_output=True)
@@ -120,10 +138,10 @@ def test_slow_application_leaves_the_group_and_callback_errors_skip_nothing(t):
 
 def test_pause_positions_and_time_lookups(t):
     partition = TopicPartition(t.topic(), 0)
-    with Producer(t.cluster.bootstrap) as producer:
+    with Producer(**t.cluster.python_options()) as producer:
         for timestamp in (1000, 2000, 3000):
             producer.send(t.name, b"", timestamp_ms=timestamp)
-    with Admin(t.cluster.bootstrap) as admin, consumer_of(t) as consumer:
+    with Admin(**t.cluster.python_options()) as admin, consumer_of(t) as consumer:
         equal([admin.offset_for_time(partition, time) for time in (1500, 4000)], [1, None])
         admin.alter_topic(t.name, {"retention.ms": "-1"})
         equal(list(admin.describe_topic(t.name).configs), ["retention.ms"])
@@ -143,8 +161,8 @@ def test_transaction_block_aborts_and_the_consumer_rewinds(t):
     t.fill(["old"])
     source = TopicPartition(t.name, 0)
     with (
-        Consumer(t.cluster.bootstrap, group=t.name, auto_commit_interval=None) as consumer,
-        Producer(t.cluster.bootstrap, transactional_id=t.name) as producer,
+        Consumer(**t.cluster.python_options(), group=t.name, auto_commit_interval=None) as consumer,
+        Producer(**t.cluster.python_options(), transactional_id=t.name) as producer,
     ):
         producer.init_transactions()
         consumer.assign([source])
@@ -176,7 +194,7 @@ def test_transaction_block_aborts_and_the_consumer_rewinds(t):
 def test_commit_with_an_unknown_outcome_can_only_be_repeated(t):
     t.topic()
     forward, options = t.port_forward()
-    with Producer(**options, transactional_id=t.name) as producer:
+    with Producer(**t.cluster.python_options(**options), transactional_id=t.name) as producer:
         producer.init_transactions()
         producer.begin_transaction()
         producer.send(t.name, b"once")
@@ -188,7 +206,7 @@ def test_commit_with_an_unknown_outcome_can_only_be_repeated(t):
         equal(raised(producer.abort_transaction).reason, "ILLEGAL_STATE")
         forward.recover()
         producer.commit_transaction()
-        with Producer(t.cluster.bootstrap, transactional_id=t.name) as successor:
+        with Producer(**t.cluster.python_options(), transactional_id=t.name) as successor:
             successor.init_transactions()
         producer.begin_transaction()
         error = raised(producer.commit_transaction)

@@ -28,7 +28,7 @@ class Context(contextlib.ExitStack):
         self.admin = self.create("admin")
 
     def create(self, kind, driver=None, **options):
-        client = (driver or self.driver).create(kind, **{"bootstrap": self.cluster.bootstrap, **options})
+        client = (driver or self.driver).create(kind, **(self.cluster.connection | options))
         self.callback(client.close)
         return client
 
@@ -57,16 +57,22 @@ class Context(contextlib.ExitStack):
     def end_offset(self, partition=0):
         return self.admin.end_offset(topic=self.name, partition=partition)
 
-    def port_forward(self):
+    def port_forward(self, host="127.0.0.1"):
         """Returns a port forward, and the options of a client that uses it."""
-        forward = PortForward(self.cluster.addresses[0])
+        forward = PortForward(self.cluster.addresses[0], host)
         self.callback(forward.close)
         return forward, {"bootstrap": forward.address, "single_address": True}
 
 
-def needs_single_address(test):
-    test.languages = {"python", "typescript"}
-    return test
+def only_in(*languages):
+    def restrict(test):
+        test.languages = languages
+        return test
+
+    return restrict
+
+
+needs_single_address = only_in("python", "typescript")
 
 
 @contextlib.contextmanager

@@ -2,10 +2,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
+from ._access import Acl, Quota, decode_acl, encode_acl
 from ._cluster import Cluster
 from ._errors import AttemptError, of_partition
 from ._records import IsolationLevel, TopicPartition, isolation, target
-from .v1 import fetch_pb2, group_pb2, offset_pb2, topic_pb2, transaction_pb2
+from ._security import Security
+from .v1 import fetch_pb2, group_pb2, offset_pb2, security_pb2, topic_pb2, transaction_pb2
 
 Response = TypeVar("Response")
 
@@ -57,19 +59,27 @@ def _transaction(message: transaction_pb2.TransactionDescription) -> Transaction
 
 
 class Admin:
-    """Manages topics, consumer groups and transactions. Thread-safe.
+    """Manages topics, consumer groups, transactions, users, ACLs and quotas. Thread-safe.
 
     Methods raise BalsaError. A change whose outcome is unknown is not retried.
 
     Args:
         bootstrap: one or more host:port, comma-separated or as a list.
         single_address: send all requests to the bootstrap address, for a proxy or port forward.
+        security: turns on TLS and identifies the client; None for plaintext.
         timeout: seconds for one request, including its retries.
     """
 
-    def __init__(self, bootstrap: str | Iterable[str], *, single_address: bool = False, timeout: float = 60.0) -> None:
+    def __init__(
+        self,
+        bootstrap: str | Iterable[str],
+        *,
+        single_address: bool = False,
+        security: Security | None = None,
+        timeout: float = 60.0,
+    ) -> None:
         self._timeout = timeout
-        self._cluster = Cluster(bootstrap, single_address)
+        self._cluster = Cluster(bootstrap, single_address, security)
 
     def create_topic(
         self, name: str, partitions: int = 0, replication_factor: int = 0, configs: Mapping[str, str] | None = None
@@ -157,6 +167,59 @@ class Admin:
         """Aborts the id's open transaction, as its timeout would. Returns False if there is none."""
         request = transaction_pb2.AbortTransactionRequest(transactional_id=transactional_id)
         return bool(self._change(request, transaction_pb2.AbortTransactionResponse).aborted)
+
+    def principal(self) -> str:
+        """Returns the identity that the brokers give this client, such as "User:alice"."""
+        return str(self._read(security_pb2.GetPrincipalRequest(), security_pb2.GetPrincipalResponse).principal)
+
+    def set_user(self, name: str, password: str) -> None:
+        """Creates a user, or replaces its password. Clients with the old password lose their access."""
+        self._change(security_pb2.SetUserRequest(name=name, password=password), security_pb2.SetUserResponse)
+
+    def delete_user(self, name: str) -> None:
+        """Keeps the ACLs and the quota of the user's principal. Raises UNKNOWN_USER."""
+        self._change(security_pb2.DeleteUserRequest(name=name), security_pb2.DeleteUserResponse)
+
+    def list_users(self) -> list[str]:
+        """Returns the sorted names of the users that have a password."""
+        return [user.name for user in self._read(security_pb2.ListUsersRequest(), security_pb2.ListUsersResponse).users]
+
+    def create_acls(self, acls: Iterable[Acl]) -> None:
+        """Atomically adds 1 to 1,000 ACLs, ignoring those that exist."""
+        self._change(security_pb2.CreateAclsRequest(acls=map(encode_acl, acls)), security_pb2.CreateAclsResponse)
+
+    def delete_acls(self, acls: Iterable[Acl]) -> None:
+        """Atomically removes 1 to 1,000 ACLs, ignoring those that do not exist."""
+        self._change(security_pb2.DeleteAclsRequest(filters=map(encode_acl, acls)), security_pb2.DeleteAclsResponse)
+
+    def list_acls(self, principal: str = "") -> list[Acl]:
+        """Returns the ACLs that name exactly this principal, or all."""
+        found: list[Acl] = []
+        request = security_pb2.ListAclsRequest(filter=security_pb2.AclEntry(principal=principal))
+        while True:
+            page = self._read(request, security_pb2.ListAclsResponse)
+            found += map(decode_acl, page.acls)
+            if not page.next_page_token:
+                return found
+            request.page_token = page.next_page_token
+
+    def set_quota(
+        self, principal: str, *, produce_bytes_per_second: int | None = None, fetch_bytes_per_second: int | None = None
+    ) -> None:
+        """Sets rates of at least 1,024 for "User:NAME", or defaults for "User:*". 0 removes a rate; None keeps it."""
+        quota = security_pb2.QuotaEntry(
+            principal=principal,
+            produce_bytes_per_second=produce_bytes_per_second,
+            fetch_bytes_per_second=fetch_bytes_per_second,
+        )
+        self._change(security_pb2.SetQuotaRequest(quota=quota), security_pb2.SetQuotaResponse)
+
+    def list_quotas(self) -> dict[str, Quota]:
+        """Returns the quotas by principal."""
+        return {
+            entry.principal: Quota(entry.produce_bytes_per_second or None, entry.fetch_bytes_per_second or None)
+            for entry in self._read(security_pb2.ListQuotasRequest(), security_pb2.ListQuotasResponse).quotas
+        }
 
     def close(self) -> None:
         self._cluster.close()

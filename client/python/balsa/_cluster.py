@@ -5,8 +5,9 @@ import time
 from collections.abc import Callable, Collection, Iterable
 from typing import Any, NamedTuple, TypeVar
 
-from ._errors import AttemptError, BalsaError
+from ._errors import AttemptError, BalsaError, is_refusal, of_partition
 from ._records import TopicPartition
+from ._security import Security
 from ._transport import Call, Transport
 from .v1.metadata_pb2 import GetMetadataRequest, GetMetadataResponse
 
@@ -33,7 +34,11 @@ class Cluster:
     """
 
     def __init__(
-        self, bootstrap: str | Iterable[str], single_address: bool, on_update: Callable[[], None] = lambda: None
+        self,
+        bootstrap: str | Iterable[str],
+        single_address: bool,
+        security: Security | None,
+        on_update: Callable[[], None] = lambda: None,
     ) -> None:
         addresses = bootstrap.split(",") if isinstance(bootstrap, str) else bootstrap
         self._bootstrap = [address.strip() for address in addresses]
@@ -43,7 +48,7 @@ class Cluster:
         self.last_error: BalsaError | None = None
         self._single_address = single_address
         self._on_update = on_update
-        self._transport = Transport()
+        self._transport = Transport(security)
         self._lock = threading.Lock()
         self._endpoints = list(self._bootstrap)
         self._current = random.choice(self._bootstrap)
@@ -51,6 +56,7 @@ class Cluster:
         self._watched: set[str] = set()
         self._topics: dict[str, Topic | None] = {}
         self._first_seen: dict[str, Topic | None] = {}
+        self._denials: dict[str, BalsaError] = {}
         self._leaders: dict[TopicPartition, str] = {}
         self._stale = threading.Event()
         self._closed = threading.Event()
@@ -62,10 +68,18 @@ class Cluster:
             self._watched = set(topics) if replace else self._watched.union(topics)
             for dropped in self._topics.keys() - self._watched:
                 del self._topics[dropped], self._first_seen[dropped]
+            self._denials = {name: error for name, error in self._denials.items() if name in self._watched}
         self.request_refresh()
 
     def request_refresh(self) -> None:
         self._stale.set()
+
+    def refusal(self, topic: str | None = None) -> BalsaError | None:
+        """Returns why waiting for the metadata of a topic, by default of any watched one, will not help."""
+        if (error := self.last_error) and (is_refusal(error) or error.reason == "WRONG_CLUSTER"):
+            return error
+        with self._lock:
+            return next(iter(self._denials.values()), None) if topic is None else self._denials.get(topic)
 
     def topic(self, name: str) -> Topic | None:
         return self._topics.get(name)
@@ -116,7 +130,7 @@ class Cluster:
         try:
             return call.result()
         except AttemptError as error:
-            if error.retriable:
+            if error.retriable or error.reason == "TLS_HANDSHAKE_FAILED":
                 self._avoid(call.endpoint)
             raise
 
@@ -185,6 +199,10 @@ class Cluster:
             self._endpoints = list(dict.fromkeys(self._bootstrap + advertised))
         found = {topic.name: topic for topic in response.topics}
         for name in self._watched.intersection(requested):
+            if name in response.topic_errors:
+                self._denials[name] = of_partition(response.topic_errors[name])
+                continue
+            self._denials.pop(name, None)
             topic = found.get(name)
             known = None if topic is None else Topic(topic.topic_id, len(topic.partitions))
             if known is None and (name not in self._topics or self._topics[name]):
@@ -214,4 +232,5 @@ class Cluster:
                     self.last_error = error
                     self.request_refresh()
                 self._on_update()
-            self._closed.wait(_MIN_REFRESH_INTERVAL)
+            # Brokers count failed logins, and would soon reject this host for them.
+            self._closed.wait(_METADATA_MAX_AGE if is_refusal(self.last_error) else _MIN_REFRESH_INTERVAL)

@@ -18,6 +18,7 @@ from ._records import (
     isolation,
     offset_commits,
 )
+from ._security import Security
 from .v1.offset_pb2 import CommitOffsetsRequest, CommitOffsetsResponse
 
 RebalanceCallback = Callable[[list[TopicPartition]], object]
@@ -38,6 +39,7 @@ class Consumer:
         bootstrap: one or more host:port, comma-separated or as a list.
         group: the group that shares partitions and stores offsets; required for subscribe and commit.
         single_address: send all requests to the bootstrap address, for a proxy or port forward.
+        security: turns on TLS and identifies the client; None for plaintext.
         auto_offset_reset: where to start without a valid offset. With "none", poll raises NO_OFFSET or
             OFFSET_OUT_OF_RANGE. With "latest", a partition created after the subscription is read from its start.
         auto_commit_interval: seconds between commits of the records that earlier polls returned; None disables them.
@@ -56,6 +58,7 @@ class Consumer:
         *,
         group: str | None = None,
         single_address: bool = False,
+        security: Security | None = None,
         auto_offset_reset: OffsetReset = "latest",
         auto_commit_interval: float | None = 5.0,
         isolation_level: IsolationLevel = "read_uncommitted",
@@ -76,7 +79,7 @@ class Consumer:
         self._auto_commit_interval = auto_commit_interval if group else None
         self._next_auto_commit = time.monotonic() + (auto_commit_interval or 0)
         self._wake = threading.Event()
-        self._cluster = Cluster(bootstrap, single_address, self._wake.set)
+        self._cluster = Cluster(bootstrap, single_address, security, self._wake.set)
         self._fetcher = Fetcher(self._cluster, group or None, auto_offset_reset, level, self._wake.set)
         self._cursors = self._fetcher.cursors
         self._member: Member | None = None
@@ -156,8 +159,7 @@ class Consumer:
                 self._auto_commit()
             if self._member:
                 self._rebalance(self._member)
-            if (error := self._cluster.last_error) and error.reason == "WRONG_CLUSTER":
-                raise BalsaError(error.reason, error.message)
+            self._check_metadata()
             if self._member is None or (self._member.in_session and self._member.continues(self._membership)):
                 self._fetcher.advance(manual=self._member is None)
                 if records := self._fetcher.take(max_records):
@@ -200,6 +202,7 @@ class Consumer:
             if cursor.position is not None:
                 return cursor.position
             self._fetcher.raise_error(cursor)
+            self._check_metadata(partition.topic)
             if time.monotonic() >= deadline:
                 raise BalsaError("TIMEOUT", f"the position of {partition} is unknown; check that the partition exists")
             self._wake.wait(_TICK)
@@ -256,6 +259,10 @@ class Consumer:
             raise BalsaError("CLOSED", "the consumer is closed; create a new one")
         if self._in_callback:
             raise RuntimeError("a rebalance callback cannot poll, close or change the subscription")
+
+    def _check_metadata(self, topic: str | None = None) -> None:
+        if error := self._cluster.refusal(topic):
+            raise BalsaError(error.reason, error.message)
 
     def _cursor(self, partition: TopicPartition) -> Cursor:
         if partition not in self._cursors:

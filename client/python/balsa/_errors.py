@@ -16,7 +16,12 @@ _RETRIABLE = _UNKNOWN_OUTCOME | {
     "DISK_FULL",
     "NOT_COORDINATOR",
     "UNSTABLE_OFFSET",
+    "AUTHENTICATION_UNAVAILABLE",
 }
+_REFUSALS = frozenset(
+    {"CREDENTIALS_MISSING", "CREDENTIALS_INVALID", "CREDENTIALS_EXPIRED", "TOO_MANY_FAILED_LOGINS"}
+    | {"TLS_REQUIRED", "TLS_HANDSHAKE_FAILED", "UNAUTHENTICATED", "PERMISSION_DENIED"}
+)
 
 
 class BalsaError(Exception):
@@ -24,7 +29,7 @@ class BalsaError(Exception):
 
     Attributes:
         reason: a reason of docs/reference/errors.md, the name of a gRPC status code, or one of the client's reasons
-            TIMEOUT, BUFFER_FULL, NO_OFFSET, ILLEGAL_STATE and CLOSED.
+            TIMEOUT, BUFFER_FULL, NO_OFFSET, ILLEGAL_STATE, TLS_HANDSHAKE_FAILED and CLOSED.
         definitely_not_written: True if the operation had and will have no effect, False if its outcome is unknown.
         abortable: True if the transaction cannot commit. After its abort, the producer can continue.
         fatal: True if the transactional producer can only be closed, for example because a newer one has fenced it.
@@ -53,6 +58,11 @@ class AttemptError(BalsaError):
     @property
     def retriable(self) -> bool:
         return self.reason in _RETRIABLE
+
+
+def is_refusal(error: BalsaError | None) -> bool:
+    """Whether the client cannot connect or log in until its credentials or the broker's change."""
+    return error is not None and error.reason in _REFUSALS
 
 
 def of_partition(error: common_pb2.PartitionError) -> AttemptError:

@@ -20,6 +20,7 @@ from ._records import (
     offset_commits,
     target,
 )
+from ._security import Security
 from ._send_queue import Pending
 from ._sender import Sender
 from ._transactions import Transactions
@@ -47,6 +48,7 @@ class Producer:
     Args:
         bootstrap: one or more host:port, comma-separated or as a list.
         single_address: send all requests to the bootstrap address, for a proxy or port forward.
+        security: turns on TLS and identifies the client; None for plaintext.
         linger: seconds that a batch waits for more records.
         batch_size: bytes at which a batch is sent without waiting. A record counts as its size plus 256.
         buffer_size: bytes of unacknowledged records at which send blocks, counted in the same way.
@@ -61,6 +63,7 @@ class Producer:
         bootstrap: str | Iterable[str],
         *,
         single_address: bool = False,
+        security: Security | None = None,
         linger: float = 0.005,
         batch_size: int = 256 << 10,
         buffer_size: int = 32 << 20,
@@ -80,7 +83,7 @@ class Producer:
         self._sticky: dict[str, tuple[int, int]] = {}
         self._batch_size = batch_size
         wake = threading.Event()
-        self._cluster = Cluster(bootstrap, single_address, wake.set)
+        self._cluster = Cluster(bootstrap, single_address, security, wake.set)
         self._sender = Sender(
             self._cluster,
             wake,
@@ -287,7 +290,8 @@ class Producer:
 
     def _look_up(self, name: str, needed: int, timeout: float) -> None:
         self._cluster.watch([name])
-        errors = self._cluster.refresh([name], timeout, create=True).creation_errors
+        response = self._cluster.refresh([name], timeout, create=True)
+        errors = response.creation_errors if name in response.creation_errors else response.topic_errors
         if name in errors:
             if not (error := of_partition(errors[name])).retriable:
                 raise error

@@ -154,6 +154,10 @@ class Sender:
         error = BalsaError(reason, message, not batch.maybe_written)
         self._outcomes.append((queue, batch, self._transaction.fail(error) if self._transaction else error))
 
+    def _fail_all(self, queue: SendQueue, error: BalsaError) -> None:
+        while queue.batches and not queue.in_flight:
+            self._fail(queue, error.reason, error.message)
+
     def _send(self) -> float | None:
         """Sends the batches that are ready. Returns the time until the next one may be."""
         now = time.monotonic()
@@ -170,6 +174,8 @@ class Sender:
             due = max(queue.retry_at, first.created + (0 if hurry else self._linger))
             if due <= now and self._identify(queue, now) and (leader := self._cluster.leader(queue.partition)):
                 ready[leader].append(queue)
+            elif due <= now and (refusal := self._cluster.refusal(queue.partition.topic)):
+                self._fail_all(queue, refusal)
             waits.append(min(due - now, _TICK) if due > now else _TICK)
         for leader, queues in ready.items():
             queues.sort(key=lambda queue: queue.batches[0].created)
@@ -194,6 +200,10 @@ class Sender:
                 self._producer_id, self._init_error = self._cluster.finish(self._init_call).producer_id, None
             except AttemptError as error:
                 self._init_at, self._init_error = now + error.backoff, error
+                if not error.retriable:
+                    for waiting in self._queues.values():
+                        if waiting.producer_id is None or waiting.epochs_exhausted:
+                            self._fail_all(waiting, error)
             self._init_call = None
         if self._producer_id is not None:
             queue.use_producer_id(self._producer_id)

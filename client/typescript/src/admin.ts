@@ -1,4 +1,5 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
+import { aclFromWire, aclToWire, type Acl, type Quota } from './access.js';
 import { Cluster } from './cluster.js';
 import { amend, BalsaError, hasReason } from './errors.js';
 import { FetchService } from './gen/balsa/v1/fetch_pb.js';
@@ -6,6 +7,7 @@ import { GroupService, GroupState } from './gen/balsa/v1/group_pb.js';
 import type { TopicMetadata } from './gen/balsa/v1/metadata_pb.js';
 import { OffsetService } from './gen/balsa/v1/offset_pb.js';
 import { PartitionService } from './gen/balsa/v1/partition_pb.js';
+import { SecurityService } from './gen/balsa/v1/security_pb.js';
 import { TopicService } from './gen/balsa/v1/topic_pb.js';
 import { TransactionService, TransactionState } from './gen/balsa/v1/transaction_pb.js';
 import type { TransactionDescription as WireTransaction } from './gen/balsa/v1/transaction_pb.js';
@@ -68,8 +70,8 @@ export interface TransactionDescription {
 }
 
 /**
- * Manages topics, groups and transactions. Operations are retried until `apiTimeoutMs`. One that is unsafe to repeat
- * fails as soon as its outcome is unknown, with `definitelyNotWritten` false.
+ * Manages topics, groups, transactions, users, ACLs and quotas. Operations are retried until `apiTimeoutMs`. One that is
+ * unsafe to repeat fails as soon as its outcome is unknown, with `definitelyNotWritten` false.
  */
 export class Admin {
   readonly #cluster: Cluster;
@@ -225,6 +227,68 @@ export class Admin {
   /** Aborts the id's open transaction, as its timeout would. Returns false if there is none. */
   async abortTransaction(transactionalId: string): Promise<boolean> {
     return (await this.#change(TransactionService.method.abortTransaction, { transactionalId })).aborted;
+  }
+
+  /** Returns the identity that the brokers give this client, such as `User:alice`. */
+  async principal(): Promise<string> {
+    return (await this.#cluster.request(SecurityService.method.getPrincipal, {})).principal;
+  }
+
+  /** Creates a user, or replaces its password. Clients with the old password lose their access. */
+  async setUser(name: string, password: string): Promise<void> {
+    await this.#change(SecurityService.method.setUser, { name, password });
+  }
+
+  /** Keeps the ACLs and the quota of the user's principal. Rejects with `UNKNOWN_USER`. */
+  async deleteUser(name: string): Promise<void> {
+    await this.#change(SecurityService.method.deleteUser, { name });
+  }
+
+  /** Returns the sorted names of the users that have a password. */
+  async listUsers(): Promise<string[]> {
+    return (await this.#cluster.request(SecurityService.method.listUsers, {})).users.map(({ name }) => name);
+  }
+
+  /** Atomically adds 1 to 1,000 ACLs, ignoring those that exist. */
+  async createAcls(acls: readonly Acl[]): Promise<void> {
+    await this.#change(SecurityService.method.createAcls, { acls: acls.map(aclToWire) });
+  }
+
+  /** Atomically removes 1 to 1,000 ACLs, ignoring those that do not exist. */
+  async deleteAcls(acls: readonly Acl[]): Promise<void> {
+    await this.#change(SecurityService.method.deleteAcls, { filters: acls.map(aclToWire) });
+  }
+
+  /** Returns the ACLs that name exactly this principal, or all. */
+  async listAcls(principal = ''): Promise<Required<Acl>[]> {
+    const pages = await allPages((pageToken) =>
+      this.#cluster.request(SecurityService.method.listAcls, { filter: { principal }, pageToken }),
+    );
+    return pages.flatMap((page) => page.acls.map(aclFromWire));
+  }
+
+  /** Sets rates for `User:NAME`, or the defaults for `User:*`. 0 removes a rate; an absent one stays unchanged. */
+  async setQuota(principal: string, rates: Quota): Promise<void> {
+    const rate = (name: keyof Quota) => (rates[name] === undefined ? undefined : BigInt(integer(name, rates[name], 0)));
+    await this.#change(SecurityService.method.setQuota, {
+      quota: {
+        principal,
+        produceBytesPerSecond: rate('produceBytesPerSecond'),
+        fetchBytesPerSecond: rate('fetchBytesPerSecond'),
+      },
+    });
+  }
+
+  /** Returns the quotas by principal. */
+  async listQuotas(): Promise<Map<string, Quota>> {
+    const { quotas } = await this.#cluster.request(SecurityService.method.listQuotas, {});
+    const rate = (value: bigint | undefined) => (value ? Number(value) : undefined);
+    return new Map(
+      quotas.map(({ principal, produceBytesPerSecond, fetchBytesPerSecond }) => [
+        principal,
+        { produceBytesPerSecond: rate(produceBytesPerSecond), fetchBytesPerSecond: rate(fetchBytesPerSecond) },
+      ]),
+    );
   }
 
   /** Closes the connections. Operations in flight fail with `CLOSED`. */

@@ -38,7 +38,7 @@ export class Cluster {
     this.requestTimeoutMs = integer('requestTimeoutMs', options.requestTimeoutMs ?? 10_000, 1, MAX_INT32);
     this.#apiTimeoutMs = duration('apiTimeoutMs', options.apiTimeoutMs ?? 60_000);
     this.warn = options.onWarning ?? ((warning) => process.emitWarning(warning));
-    this.#transport = new Transport(options, this.requestTimeoutMs);
+    this.#transport = new Transport(options, this.requestTimeoutMs, this.warn);
   }
 
   /** The deadline of an operation that starts now. */

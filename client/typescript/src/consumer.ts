@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { setImmediate } from 'node:timers/promises';
 import { Cluster } from './cluster.js';
 import { Coordinator } from './coordinator.js';
-import { amend, BalsaError, closedError } from './errors.js';
+import { amend, BalsaError, closedError, isRefusal } from './errors.js';
 import { Fetcher, throwPending } from './fetcher.js';
 import { OffsetService } from './gen/balsa/v1/offset_pb.js';
 import { Membership, type MemberSettings } from './membership.js';
@@ -71,6 +71,8 @@ interface Subscription {
   /** The partition counts at the time of `subscribe`, by topic id. */
   readonly existing: ReadonlyMap<string, number>;
   member: Membership;
+  /** The error that `poll` has thrown for the member. After a refusal, the next `poll` joins again. */
+  reported?: BalsaError;
 }
 
 /** Prefetched records need no I/O, so a busy loop over them would otherwise starve the heartbeats. */
@@ -165,6 +167,8 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
       const metadata = await this.#cluster.retry(deadline, () =>
         this.#cluster.metadata(subscription.topics, { deadline }),
       );
+      const [denial] = Object.values(metadata.topicErrors);
+      if (denial) throw fromPartitionError(denial);
       await this.#release('the subscription changed');
       const existing = new Map(metadata.topics.map((topic) => [topic.topicId, topic.partitions.length]));
       this.#subscription = { listener, existing, member: this.#join({ ...this.#memberSettings, subscription }, 0n) };
@@ -358,8 +362,12 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
     const { assignment, ended } = member;
     if (ended) {
       await this.#revoke([...this.#fetcher.states.values()]);
-      if (!ended.retriable) throw ended;
-      this.#cluster.warn(ended);
+      if (ended.retriable) {
+        this.#cluster.warn(ended);
+      } else if (!isRefusal(ended) || subscription.reported !== ended) {
+        subscription.reported = ended;
+        throw ended;
+      }
       subscription.member = this.#join(member.settings, member.lastEpoch);
       return;
     }

@@ -5,6 +5,8 @@ export type ErrorReason =
   | Exclude<keyof typeof Reason, 'UNSPECIFIED'>
   /** No broker is reachable, or a connection failed. */
   | 'NETWORK'
+  /** A broker's certificate is untrusted, expired or for another host, or its port does not use TLS. */
+  | 'TLS_HANDSHAKE_FAILED'
   /** A request or the delivery of a record timed out. `cause` holds the last error, if any. */
   | 'TIMEOUT'
   /** The producer's buffer stayed full for `maxBlockMs`. */
@@ -18,6 +20,7 @@ export type ErrorReason =
   | (string & {});
 
 const RETRIABLE: ReadonlySet<ErrorReason> = new Set([
+  'AUTHENTICATION_UNAVAILABLE',
   'COMMIT_TIMEOUT',
   'DISK_FULL',
   'LEADERSHIP_LOST',
@@ -75,6 +78,11 @@ export class BalsaError extends Error {
 
 export function hasReason(error: unknown, ...reasons: ErrorReason[]): boolean {
   return error instanceof BalsaError && reasons.includes(error.reason);
+}
+
+/** True if a broker or the client has rejected credentials or denied access. */
+export function isRefusal({ reason }: BalsaError): boolean {
+  return /^(CREDENTIALS_|TLS_)|_AUTHORIZATION_FAILED$|^TOO_MANY_FAILED_LOGINS$/.test(reason);
 }
 
 /** Returns the error as a `BalsaError` with some details replaced. An unexpected exception becomes `INTERNAL`. */

@@ -1,10 +1,11 @@
+export type { Acl, Quota } from './access.js';
 export { Admin } from './admin.js';
 export type { GroupDescription, NewTopic, PartitionLag, TopicDescription, TransactionDescription } from './admin.js';
 export { Consumer } from './consumer.js';
 export type { ConsumerOptions, RebalanceListener } from './consumer.js';
 export { BalsaError } from './errors.js';
 export type { ErrorReason } from './errors.js';
-export type { ClientOptions, IsolationLevel } from './options.js';
+export type { ClientOptions, IsolationLevel, SecurityOptions } from './options.js';
 export { partitionForKey } from './partitioner.js';
 export { Producer } from './producer.js';
 export type { DeliveryCallback, ProducerOptions } from './producer.js';

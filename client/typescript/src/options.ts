@@ -1,4 +1,3 @@
-import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { BalsaError } from './errors.js';
 import { IsolationLevel as WireIsolationLevel } from './gen/balsa/v1/common_pb.js';
 
@@ -8,14 +7,30 @@ export interface ClientOptions {
   bootstrapServers: string | readonly string[];
   /** Never connect to the addresses that brokers advertise. Set it behind a proxy or port forward. Default: false. */
   singleAddress?: boolean;
-  /** For a proxy that terminates TLS. Default: plaintext. */
-  credentials?: ChannelCredentials;
+  /** Turns on TLS, and identifies the client. Default: plaintext. */
+  security?: SecurityOptions;
   /** The time limit of one attempt of a request. Default: 10,000. */
   requestTimeoutMs?: number;
   /** The time limit of an admin operation, commit or lookup, including retries. Default: 60,000. */
   apiTimeoutMs?: number;
   /** Receives failures that no call reports, such as offset resets. Must not throw. Default: `process.emitWarning`. */
   onWarning?: (warning: BalsaError) => void;
+}
+
+/** The client verifies each broker's certificate and host name. It notices changed files within five seconds. */
+export interface SecurityOptions {
+  /** The PEM certificates that issue the brokers' certificates. Default: the public authorities of Node.js. */
+  caFile?: string;
+  /** The client's PEM certificate chain. A password or token takes precedence over it. */
+  certificateFile?: string;
+  /** The unencrypted PEM key of `certificateFile`. */
+  keyFile?: string;
+  user?: string;
+  password?: string;
+  /** A JWT, or a function that returns one. The function runs before every request, so it should cache the token. */
+  token?: string | (() => string | Promise<string>);
+  /** A file that holds a JWT, as an alternative to `token`. */
+  tokenFile?: string;
 }
 
 /** `read_committed` omits the records of aborted transactions, and stops at the first open transaction. */
@@ -33,7 +48,7 @@ type OptionTypes<T> = Record<keyof T, 'string' | 'number' | 'boolean' | 'object'
 const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
   bootstrapServers: 'any',
   singleAddress: 'boolean',
-  credentials: 'object',
+  security: 'object',
   requestTimeoutMs: 'number',
   apiTimeoutMs: 'number',
   onWarning: 'function',
@@ -44,7 +59,11 @@ export function checkOptions<T extends ClientOptions>(
   options: T,
   own: OptionTypes<Omit<T, keyof ClientOptions>>,
 ): void {
-  const types = new Map<string, string>(Object.entries({ ...CLIENT_OPTIONS, ...own }));
+  checkTypes<ClientOptions>(options, { ...CLIENT_OPTIONS, ...own });
+}
+
+export function checkTypes<T extends object>(options: T, expected: OptionTypes<T>): void {
+  const types = new Map<string, string>(Object.entries(expected));
   for (const [name, value] of Object.entries(options)) {
     const type = types.get(name);
     if (!type) throw new RangeError(`${name} is not an option; the options are ${[...types.keys()].join(', ')}`);

@@ -1,8 +1,9 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
-import { Client, connectivityState, credentials, type ChannelCredentials, type ClientUnaryCall } from '@grpc/grpc-js';
+import { Client, connectivityState, credentials, Metadata, type ClientUnaryCall } from '@grpc/grpc-js';
 import { BalsaError, closedError } from './errors.js';
 import { MAX_INT32, type ClientOptions } from './options.js';
+import { Credentials } from './security.js';
 import { Condition, now } from './sync.js';
 import { fromStatus } from './wire-errors.js';
 
@@ -35,17 +36,18 @@ export interface CallOptions {
 export class Transport {
   readonly #bootstrap: readonly string[];
   readonly #singleAddress: boolean;
-  readonly #credentials: ChannelCredentials;
+  readonly #credentials: Credentials | undefined;
   readonly #requestTimeoutMs: number;
   readonly #clients = new Map<string, Client>();
   readonly #avoidUntil = new Map<string, number>();
   readonly #calls = new Set<ClientUnaryCall>();
   readonly #closing = new Condition();
   #endpoints: readonly string[];
+  #retired: Client[] = [];
   #turn = 0;
   #closed = false;
 
-  constructor(options: ClientOptions, requestTimeoutMs: number) {
+  constructor(options: ClientOptions, requestTimeoutMs: number, warn: (warning: BalsaError) => void) {
     const servers = options.bootstrapServers;
     this.#bootstrap = (typeof servers === 'string' ? servers.split(',') : servers).map((server) => server.trim());
     if (this.#bootstrap.length === 0 || !this.#bootstrap.every((server) => /^[^\s/]+:\d{1,5}$/.test(server))) {
@@ -53,7 +55,7 @@ export class Transport {
     }
     this.#endpoints = this.#bootstrap;
     this.#singleAddress = options.singleAddress ?? false;
-    this.#credentials = options.credentials ?? credentials.createInsecure();
+    this.#credentials = options.security ? new Credentials(options.security, warn) : undefined;
     this.#requestTimeoutMs = requestTimeoutMs;
   }
 
@@ -67,15 +69,18 @@ export class Transport {
     { endpoint: preferred, waitMs = 0, deadline = Infinity, signal }: CallOptions,
   ): Promise<MessageShape<O>> {
     const body = toBinary(method.input, create(method.input, request));
-    const endpoint = await this.#connect(preferred, Math.min(deadline, now() + this.#requestTimeoutMs), signal);
+    const connectBy = Math.min(deadline, now() + this.#requestTimeoutMs);
+    const metadata = this.#credentials ? await this.#authenticate(this.#credentials, connectBy) : new Metadata();
+    const [endpoint, client] = await this.#connect(preferred, connectBy, signal);
     this.#checkOpen(signal);
     const timeoutMs = Math.min(deadline - now(), this.#requestTimeoutMs + waitMs, MAX_INT32);
     return new Promise((resolve, reject) => {
-      const call = this.#client(endpoint).makeUnaryRequest(
+      const call = client.makeUnaryRequest(
         `/${method.parent.typeName}/${method.name}`,
         (bytes: Uint8Array) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length),
         (bytes) => fromBinary(method.output, bytes),
         body,
+        metadata,
         { deadline: Date.now() + Math.ceil(timeoutMs) },
         (error, response) => {
           this.#calls.delete(call);
@@ -107,23 +112,42 @@ export class Transport {
     this.#closed = true;
     this.#closing.notifyAll();
     for (const call of this.#calls) call.cancel();
-    for (const client of this.#clients.values()) client.close();
+    for (const client of [...this.#clients.values(), ...this.#retired]) client.close();
+  }
+
+  /** Switches to changed certificates, and returns the headers of a request. */
+  async #authenticate(credentials: Credentials, deadline: number): Promise<Metadata> {
+    if (credentials.reload()) {
+      // Requests in flight finish on their connections, which stay open until the next change.
+      for (const client of this.#retired) client.close();
+      this.#retired = [...this.#clients.values()];
+      this.#clients.clear();
+    }
+    let timer: NodeJS.Timeout | undefined;
+    const expired = new Promise<never>((_, reject) => {
+      const fail = () => reject(new BalsaError('TIMEOUT', 'The token function did not return in time'));
+      timer = setTimeout(fail, Math.max(1, deadline - now()));
+    });
+    return Promise.race([credentials.metadata(), expired]).finally(() => clearTimeout(timer));
   }
 
   /** Only an established connection gets a request. A failure to connect is therefore a definite outcome. */
-  async #connect(preferred: string | undefined, deadline: number, signal?: AbortSignal): Promise<string> {
+  async #connect(preferred: string | undefined, deadline: number, signal?: AbortSignal): Promise<[string, Client]> {
     // Brokers take turns, so that one with stale metadata or without a quorum cannot fail every retry.
     const first = this.#turn++ % this.#endpoints.length;
     for (;;) {
       this.#checkOpen(signal);
       const candidates = [...this.#endpoints.slice(first), ...this.#endpoints.slice(0, first)];
       if (preferred && !this.#singleAddress) candidates.unshift(preferred);
-      const ready = (endpoint: string) =>
-        this.#client(endpoint).getChannel().getConnectivityState(true) === connectivityState.READY;
+      const state = (endpoint: string) => this.#client(endpoint).getChannel().getConnectivityState(true);
+      const ready = (endpoint: string) => state(endpoint) === connectivityState.READY;
       const endpoint =
         candidates.find((candidate) => (this.#avoidUntil.get(candidate) ?? 0) <= now() && ready(candidate)) ??
         candidates.find(ready);
-      if (endpoint !== undefined) return endpoint;
+      if (endpoint !== undefined) return [endpoint, this.#client(endpoint)];
+      const failed = candidates.filter((candidate) => state(candidate) === connectivityState.TRANSIENT_FAILURE);
+      const refusal = failed.map((candidate) => this.#credentials?.handshakeFailure(candidate)).find(Boolean);
+      if (refusal && (failed.length === candidates.length || now() >= deadline)) throw refusal;
       if (now() >= deadline) {
         const message = `No broker is reachable at ${this.#endpoints.join(', ')}. Check bootstrapServers and the brokers.`;
         throw new BalsaError('NETWORK', message);
@@ -134,7 +158,10 @@ export class Transport {
 
   #client(endpoint: string): Client {
     let client = this.#clients.get(endpoint);
-    if (!client) this.#clients.set(endpoint, (client = new Client(endpoint, this.#credentials, CHANNEL_OPTIONS)));
+    if (!client) {
+      client = new Client(endpoint, this.#credentials?.forChannel() ?? credentials.createInsecure(), CHANNEL_OPTIONS);
+      this.#clients.set(endpoint, client);
+    }
     return client;
   }
 

@@ -42,3 +42,18 @@ test('a change with an unknown outcome is not repeated', async (t) => {
   );
   await assert.rejects(admin.deleteTopic(fixture.topic), { reason: 'NETWORK', definitelyNotWritten: false });
 });
+
+test('invalid security options and ACLs are rejected before any request', async () => {
+  const create = (security: object) => () => new Admin({ bootstrapServers: 'localhost:1', security });
+  assert.throws(create({ username: 'a' }), /username is not an option.*user/);
+  assert.throws(create({ user: 'a' }), /both user and password/);
+  assert.throws(create({ user: 'a', password: 'b', token: 'c' }), /only one of/);
+  assert.throws(create({ caFile: 'missing.pem' }), /Cannot read missing.pem/);
+  assert.throws(create({ caFile: 'package.json' }), /holds no PEM certificate/);
+
+  const admin = create({ token: () => Promise.reject(new Error('issuer is down')) })();
+  await assert.rejects(admin.listTopics(), { reason: 'CREDENTIALS_MISSING', message: /issuer is down/ });
+  const acl = { principal: 'User:a', operation: 'READ', resourceType: 'TOPIC' } as const;
+  await assert.rejects(admin.deleteAcls([acl]), /resourceName/);
+  await admin.close();
+});

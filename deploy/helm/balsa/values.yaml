@@ -16,6 +16,21 @@ controllers: [1, 2, 3]
 # Broker options, such as num.partitions: 6. The chart sets the node id, listeners, voters and data directory.
 config: {}
 
+# TLS on all listeners, authentication and authorization. See docs/guides/kubernetes.md. Both secrets have the keys
+# tls.crt, tls.key and ca.crt, as cert-manager writes them. Renewing them restarts no pod.
+security:
+  enabled: false
+  # The brokers' certificate. Its authority is trusted for brokers.
+  brokerSecret: ""
+  # The common names of the certificates that may join as brokers.
+  brokerNames: [balsa-broker]
+  # The certificate of the chart's hooks and of `kubectl exec`. Its authority is trusted for clients.
+  adminSecret: ""
+  # Must include the common name of that certificate.
+  superUsers: ["User:admin"]
+  # Besides certificate: password, jwt (with the jwt.* options in config) or anonymous.
+  authenticationMethods: [certificate, password]
+
 # Further environment variables, such as BALSA_LOG_FORMAT or BALSA_JAVA_OPTS, in the format of a container's env.
 env: []
 
@@ -46,6 +61,8 @@ podDisruptionBudget:
 podMonitor:
   enabled: false
   labels: {}
+  # With security: the secret of Prometheus's client certificate, whose principal needs DESCRIBE on the cluster.
+  clientSecret: ""
 
 clusterDomain: cluster.local
 podAnnotations: {}

@@ -55,6 +55,14 @@ public final class Driver {
             Map.entry("session_timeout_ms", "session.timeout.ms"),
             Map.entry("heartbeat_interval_ms", "heartbeat.interval.ms"));
 
+    private static final Map<String, String> SECURITY_OPTIONS = Map.of(
+            "ca_file", "ssl.ca.location",
+            "certificate_file", "ssl.certificate.location",
+            "key_file", "ssl.key.location",
+            "user", "sasl.username",
+            "password", "sasl.password",
+            "token_file", "sasl.oauthbearer.token.file");
+
     private interface Client {
         Object execute(String op, JsonObject command) throws Exception;
     }
@@ -308,6 +316,15 @@ public final class Driver {
                 options.put(option, text(command, field));
             }
         });
+        if (command.has("security")) {
+            JsonObject security = command.getAsJsonObject("security");
+            security.keySet().forEach(field -> options.put(SECURITY_OPTIONS.get(field), text(security, field)));
+            boolean sasl = security.has("user") || security.has("token_file");
+            options.put("security.protocol", sasl ? "SASL_SSL" : "SSL");
+            if (sasl) {
+                options.put("sasl.mechanism", security.has("user") ? "PLAIN" : "OAUTHBEARER");
+            }
+        }
         return options;
     }
 

@@ -5,8 +5,9 @@ import json
 import logging
 import sys
 from concurrent.futures import Future
+from dataclasses import asdict, astuple
 
-from balsa import Admin, BalsaError, Consumer, GroupOffsets, Producer, ProducerRecord, TopicPartition
+from balsa import Acl, Admin, BalsaError, Consumer, GroupOffsets, Producer, ProducerRecord, Security, TopicPartition
 
 drivers = {}
 
@@ -29,8 +30,10 @@ def failure(error):
 
 
 class AdminDriver:
-    def __init__(self, bootstrap, single_address=False):
-        self.client = Admin(bootstrap, single_address=single_address)
+    def __init__(self, bootstrap, single_address=False, security=None):
+        self.client = Admin(bootstrap, single_address=single_address, security=security)
+        self.principal = self.client.principal
+        self.list_users = self.client.list_users
 
     def create_topic(self, topic, partitions, configs=None):
         self.client.create_topic(topic, partitions, configs=configs)
@@ -63,11 +66,36 @@ class AdminDriver:
     def abort_transaction(self, transactional_id):
         self.client.abort_transaction(transactional_id)
 
+    def set_user(self, user, password):
+        self.client.set_user(user, password)
+
+    def delete_user(self, user):
+        self.client.delete_user(user)
+
+    def create_acls(self, acls):
+        self.client.create_acls(Acl(**acl) for acl in acls)
+
+    def delete_acls(self, acls):
+        self.client.delete_acls(Acl(**acl) for acl in acls)
+
+    def list_acls(self, principal):
+        return [asdict(acl) for acl in self.client.list_acls(principal)]
+
+    def set_quota(self, principal, produce=None, fetch=None):
+        self.client.set_quota(principal, produce_bytes_per_second=produce, fetch_bytes_per_second=fetch)
+
+    def list_quotas(self):
+        return {principal: astuple(quota) for principal, quota in self.client.list_quotas().items()}
+
 
 class ProducerDriver:
-    def __init__(self, bootstrap, single_address=False, transactional_id=None, **durations):
+    def __init__(self, bootstrap, single_address=False, security=None, transactional_id=None, **durations):
         self.client = Producer(
-            bootstrap, single_address=single_address, transactional_id=transactional_id, **seconds(durations)
+            bootstrap,
+            single_address=single_address,
+            security=security,
+            transactional_id=transactional_id,
+            **seconds(durations),
         )
         self.futures = []
         self.init_transactions = self.client.init_transactions
@@ -124,6 +152,7 @@ class ConsumerDriver:
         auto_offset_reset,
         group=None,
         single_address=False,
+        security=None,
         commit_on_revoke=False,
         isolation_level="read_uncommitted",
         **durations,
@@ -132,6 +161,7 @@ class ConsumerDriver:
             bootstrap,
             group=group,
             single_address=single_address,
+            security=security,
             auto_offset_reset=auto_offset_reset,
             auto_commit_interval=None,
             isolation_level=isolation_level,
@@ -188,6 +218,8 @@ def main():
     for line in sys.stdin:
         command = json.loads(line)
         op, name = command.pop("op"), command.pop("id")
+        if "security" in command:
+            command["security"] = Security(**command["security"])
         response = {"ok": None}
         try:
             if op in kinds:

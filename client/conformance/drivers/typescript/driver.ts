@@ -1,7 +1,7 @@
 // Translates the commands of the conformance suite into calls of the TypeScript client.
 import { createInterface } from 'node:readline';
 import { Admin, BalsaError, Consumer, Producer } from 'balsa-client';
-import type { ClientOptions, RebalanceListener, TopicPartition } from 'balsa-client';
+import type { Acl, ClientOptions, RebalanceListener, TopicPartition } from 'balsa-client';
 
 /** A command or a part of one. ../../README.md lists the fields. */
 type Json = Record<string, any>;
@@ -16,6 +16,23 @@ const target = ({ topic, partition }: Json): TopicPartition => ({ topic, partiti
 const connection = (command: Json): ClientOptions => ({
   bootstrapServers: command.bootstrap,
   singleAddress: command.single_address,
+  security: command.security && {
+    caFile: command.security.ca_file,
+    certificateFile: command.security.certificate_file,
+    keyFile: command.security.key_file,
+    user: command.security.user,
+    password: command.security.password,
+    tokenFile: command.security.token_file,
+  },
+});
+
+const toAcl = ({ resource_type, resource_name, pattern_type, ...rest }: Json) =>
+  ({ ...rest, resourceType: resource_type, resourceName: resource_name, patternType: pattern_type }) as Acl;
+const fromAcl = ({ resourceType, resourceName, patternType, ...rest }: Acl): Json => ({
+  ...rest,
+  resource_type: resourceType,
+  resource_name: resourceName,
+  pattern_type: patternType,
 });
 
 function failure(error: unknown): Json {
@@ -82,6 +99,32 @@ async function execute(command: Json): Promise<unknown> {
       return void (await (admin
         ? admin.abortTransaction(command.transactional_id)
         : producer.client.abortTransaction()));
+    case 'principal':
+      return admin.principal();
+    case 'set_user':
+      return admin.setUser(command.user, command.password);
+    case 'delete_user':
+      return admin.deleteUser(command.user);
+    case 'list_users':
+      return admin.listUsers();
+    case 'create_acls':
+      return admin.createAcls(command.acls.map(toAcl));
+    case 'delete_acls':
+      return admin.deleteAcls(command.acls.map(toAcl));
+    case 'list_acls':
+      return (await admin.listAcls(command.principal)).map(fromAcl);
+    case 'set_quota':
+      return admin.setQuota(command.principal, {
+        produceBytesPerSecond: command.produce,
+        fetchBytesPerSecond: command.fetch,
+      });
+    case 'list_quotas':
+      return Object.fromEntries(
+        [...(await admin.listQuotas())].map(([principal, quota]) => [
+          principal,
+          [quota.produceBytesPerSecond, quota.fetchBytesPerSecond],
+        ]),
+      );
     case 'producer': {
       const options = {
         ...connection(command),

@@ -12,8 +12,12 @@
 {{ include "balsa.name" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
 
+{{- define "balsa.service" -}}
+{{ include "balsa.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end -}}
+
 {{- define "balsa.bootstrap" -}}
-{{ include "balsa.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}:9092
+{{ include "balsa.service" . }}:9092
 {{- end -}}
 
 {{- define "balsa.selector" -}}
@@ -58,11 +62,47 @@ listener=0.0.0.0:9092
 peer.listener=0.0.0.0:9192
 http.listener=0.0.0.0:9292
 {{- $reserved := splitList " " "node.id process.roles controller.quorum.voters log.dir log.dirs listener peer.listener http.listener advertised.listener advertised.peer.listener" }}
+{{- with .Values.security }}
+{{- if .enabled }}
+{{- if not (has "certificate" .authenticationMethods) }}{{ fail "the chart's hooks log in with a certificate; add certificate to security.authenticationMethods" }}{{ end }}
+ssl.certificate.location=/etc/balsa-tls/broker/tls.crt
+ssl.key.location=/etc/balsa-tls/broker/tls.key
+ssl.ca.location=/etc/balsa-tls/admin/ca.crt
+peer.ssl.ca.location=/etc/balsa-tls/broker/ca.crt
+peer.ssl.allowed.names={{ join "," .brokerNames }}
+authentication.methods={{ join "," .authenticationMethods }}
+authorization.enable=true
+super.users={{ join ";" .superUsers }}
+{{- $reserved = concat $reserved (splitList " " "ssl.certificate.location ssl.key.location ssl.ca.location peer.ssl.ca.location peer.ssl.allowed.names authentication.methods authorization.enable super.users http.ssl.enable") }}
+{{- end }}
+{{- end }}
 {{- range $key, $value := .Values.config }}
 {{- if has $key $reserved }}{{ fail (printf "the chart sets %s itself; remove it from config" $key) }}{{ end }}
 {{- /* Helm reads a number in a values file as a float, and would print 1048576 as 1.048576e+06. */}}
 {{ $key }}={{ if kindIs "float64" $value }}{{ int64 $value }}{{ else }}{{ $value }}{{ end }}
 {{- end }}
+{{- end -}}
+
+{{/* The certificates. With "only", a pod gets just that key of the brokers' secret. */}}
+{{- define "balsa.tlsVolumes" -}}
+- name: broker-tls
+  secret:
+    secretName: {{ required "set security.brokerSecret to the secret of the brokers' certificate" .security.brokerSecret | quote }}
+    defaultMode: 0440
+    {{- with .only }}
+    items:
+      - {key: {{ . }}, path: {{ . }}}
+    {{- end }}
+- name: admin-tls
+  secret:
+    secretName: {{ required "set security.adminSecret to the secret of the administrator's certificate" .security.adminSecret | quote }}
+    defaultMode: 0440
+{{- end -}}
+
+{{/* Without subPath, so that Kubernetes updates the files when a secret is renewed. */}}
+{{- define "balsa.tlsMounts" -}}
+- {name: broker-tls, mountPath: /etc/balsa-tls/broker, readOnly: true}
+- {name: admin-tls, mountPath: /etc/balsa-tls/admin, readOnly: true}
 {{- end -}}
 
 {{/* What brokers and the upgrade check share. */}}

@@ -33,11 +33,24 @@ spec:
             - {name: REPLICAS, value: "{{ .Values.replicas }}"}
             - {name: CONTROLLERS, value: "{{ include "balsa.controllers" . }}"}
             - {name: BALSA_BOOTSTRAP, value: "{{ include "balsa.bootstrap" . }}"}
+            {{- if .Values.security.enabled }}
+            - {name: BALSA_PROFILE, value: /etc/balsa/admin.properties}
+            {{- end }}
           resources:
             requests: {cpu: 100m, memory: 256Mi}
             limits: {memory: 512Mi}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
+            {{- if .Values.security.enabled }}
+            - {name: config, mountPath: /etc/balsa, readOnly: true}
+            {{- include "balsa.tlsMounts" . | nindent 12 }}
+            {{- end }}
       volumes:
+        {{- if .Values.security.enabled }}
+        # The hook runs before the upgrade, so this profile suits the running brokers.
+        - name: config
+          configMap: {name: {{ include "balsa.name" . }}, optional: true}
+        {{- include "balsa.tlsVolumes" (dict "security" .Values.security "only" "ca.crt") | nindent 8 }}
+        {{- end }}
         - name: tmp
           emptyDir: {}

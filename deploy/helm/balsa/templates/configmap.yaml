@@ -8,3 +8,10 @@ metadata:
 data:
   server.properties: |
     {{- include "balsa.properties" . | nindent 4 }}
+  {{- if .Values.security.enabled }}
+  admin.properties: |
+    security.protocol=SSL
+    ssl.ca.location=/etc/balsa-tls/broker/ca.crt
+    ssl.certificate.location=/etc/balsa-tls/admin/tls.crt
+    ssl.key.location=/etc/balsa-tls/admin/tls.key
+  {{- end }}

@@ -15,4 +15,19 @@ spec:
       {{- include "balsa.selector" . | nindent 6 }}
   podMetricsEndpoints:
     - port: http
+      {{- if .Values.security.enabled }}
+      scheme: https
+      tlsConfig:
+        # Prometheus connects to a pod's IP address, which the certificate does not name.
+        serverName: {{ include "balsa.service" . }}
+        ca:
+          secret: {name: {{ .Values.security.brokerSecret | quote }}, key: ca.crt}
+        {{- if .Values.podMonitor.clientSecret }}
+        cert:
+          secret: {name: {{ .Values.podMonitor.clientSecret | quote }}, key: tls.crt}
+        keySecret: {name: {{ .Values.podMonitor.clientSecret | quote }}, key: tls.key}
+        {{- else if ne (toString (get .Values.config "metrics.anonymous.enable")) "true" }}
+        {{- fail "Prometheus could not read the metrics; set podMonitor.clientSecret, or metrics.anonymous.enable in config" }}
+        {{- end }}
+      {{- end }}
 {{- end }}

@@ -1,4 +1,6 @@
 {{- $wait := ternary (int .Values.safeToStopSeconds) 0 (ge (len .Values.controllers) 3) -}}
+{{- $secure := .Values.security.enabled -}}
+{{- $scheme := ternary ", scheme: HTTPS" "" $secure -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -75,7 +77,13 @@ spec:
             - name: BALSA_ADVERTISED_PEER_LISTENER
               value: $(POD_NAME).{{ include "balsa.domain" . }}:9192
             - name: BALSA_BOOTSTRAP
+              {{- if $secure }}
+              value: $(BALSA_ADVERTISED_LISTENER),{{ include "balsa.bootstrap" . }}
+            - name: BALSA_PROFILE
+              value: /etc/balsa/admin.properties
+              {{- else }}
               value: 127.0.0.1:9092,{{ include "balsa.bootstrap" . }}
+              {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -85,16 +93,16 @@ spec:
             - {name: http, containerPort: 9292}
           # /healthz succeeds during log recovery, so the startup probe covers only the start of the JVM.
           startupProbe:
-            httpGet: {path: /healthz, port: http}
+            httpGet: {path: /healthz, port: http{{ $scheme }}}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 90
           livenessProbe:
-            httpGet: {path: /healthz, port: http}
+            httpGet: {path: /healthz, port: http{{ $scheme }}}
             periodSeconds: 10
             timeoutSeconds: 5
           readinessProbe:
-            httpGet: {path: /readyz, port: http}
+            httpGet: {path: /readyz, port: http{{ $scheme }}}
             periodSeconds: 5
             timeoutSeconds: 5
           {{- if $wait }}
@@ -113,7 +121,13 @@ spec:
             - {name: data, mountPath: /var/lib/balsa}
             - {name: config, mountPath: /etc/balsa, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- if $secure }}
+            {{- include "balsa.tlsMounts" . | nindent 12 }}
+            {{- end }}
       volumes:
+        {{- if $secure }}
+        {{- include "balsa.tlsVolumes" (dict "security" .Values.security) | nindent 8 }}
+        {{- end }}
         - name: config
           configMap:
             name: {{ include "balsa.name" . }}

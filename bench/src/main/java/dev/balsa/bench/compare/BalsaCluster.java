@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Three brokers of the built distribution, with a preallocated journal as in production. */
 final class BalsaCluster implements Cluster {
@@ -17,14 +18,28 @@ final class BalsaCluster implements Cluster {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final ProcessCluster processes;
+    private final @Nullable Certificates certificates;
 
-    BalsaCluster(Path directory) throws IOException {
+    BalsaCluster(Path directory, boolean tls) throws IOException {
         this.processes = ProcessCluster.in(directory, BROKERS, List.of("journal.preallocate=true"));
+        this.certificates = tls ? new Certificates(processes.directory().resolve("security")) : null;
+        if (tls) {
+            processes.secure();
+        }
+    }
+
+    /** Returns null for plaintext. The files exist once the cluster has started. */
+    @Nullable
+    Certificates certificates() {
+        return certificates;
     }
 
     @Override
     public void start() throws IOException {
         processes.up();
+        if (certificates != null) {
+            certificates.writeKeyStores();
+        }
     }
 
     @Override
@@ -60,7 +75,7 @@ final class BalsaCluster implements Cluster {
     }
 
     private BalsaAdmin admin() {
-        return new BalsaAdmin(Map.of("bootstrap.servers", bootstrap()));
+        return new BalsaAdmin(Certificates.connection(bootstrap(), certificates));
     }
 
     @Override

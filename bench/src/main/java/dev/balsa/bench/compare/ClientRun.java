@@ -22,9 +22,12 @@ import java.util.stream.IntStream;
 
 /**
  * Runs one workload with one client in its own JVM, so that runs share no JIT state. Arguments: {@code SCENARIO
- * CONTENDER BOOTSTRAP TOPIC WARM_UP_SECONDS SECONDS RESULT_FILE BROKER_PID...}.
+ * CONTENDER BOOTSTRAP TOPIC WARM_UP_SECONDS SECONDS RESULT_FILE BROKER_PID...}. The system property {@value #CERTIFICATES} turns on TLS.
  */
 final class ClientRun {
+    /** Names the directory of {@link Certificates}. */
+    static final String CERTIFICATES = "compare.certificates";
+
     /** Caps the warm-up's share of the time spent filling the topic for the consume scenario. */
     private static final double MAX_FILL_SECONDS = 20;
 
@@ -196,8 +199,13 @@ final class ClientRun {
 
     private Map<String, String> producerOptions() {
         Map<String, String> options = new LinkedHashMap<>(contender.producerOptions(scenario.tuning()));
-        options.put("bootstrap.servers", bootstrap);
+        options.putAll(connection());
         return options;
+    }
+
+    private Map<String, String> connection() {
+        String directory = System.getProperty(CERTIFICATES, "");
+        return Certificates.connection(bootstrap, directory.isEmpty() ? null : new Certificates(Path.of(directory)));
     }
 
     private RecordSink sink(RecordSink.Acknowledgements acknowledgements) {
@@ -210,11 +218,8 @@ final class ClientRun {
     }
 
     private RecordSource source(boolean fromEnd) {
-        Map<String, String> options = Map.of(
-                "bootstrap.servers",
-                bootstrap,
-                "isolation.level",
-                scenario.isTransactional() ? "read_committed" : "read_uncommitted");
+        Map<String, String> options = connection();
+        options.put("isolation.level", scenario.isTransactional() ? "read_committed" : "read_uncommitted");
         return switch (contender.product()) {
             case BALSA -> {
                 List<TopicPartition> all = IntStream.range(0, scenario.partitions())

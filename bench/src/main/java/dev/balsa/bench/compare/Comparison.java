@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Benchmarks Balsa against Kafka and NATS. See {@code bench/compare} for usage. */
 public final class Comparison {
@@ -46,36 +47,53 @@ public final class Comparison {
 
     private static final int DURATION_FACTOR = 3;
 
-    /** The scenarios, durations and number of rounds. */
+    /**
+     * The scenarios, durations and number of rounds.
+     *
+     * @param brief whether to run only Balsa and tuned Kafka, and to warm up brokers with one load
+     */
     private record Plan(
             String name,
+            boolean brief,
             int rounds,
             double brokerWarmUpSeconds,
             double warmUpSeconds,
             double seconds,
             List<Scenario> scenarios) {
+        static Plan named(List<String> arguments) {
+            List<Scenario> produceAndConsume = List.of(Scenario.KIB, Scenario.READ);
+            if (arguments.contains("--smoke")) {
+                return new Plan("smoke", true, 1, 1, 1, 5, produceAndConsume);
+            }
+            if (arguments.contains("--brief")) {
+                return new Plan("brief", true, 1, 15, 8, 10, produceAndConsume);
+            }
+            return arguments.contains("--full") ? full() : quick();
+        }
+
         static Plan quick() {
             List<Scenario> scenarios = new ArrayList<>(List.of(Scenario.values()));
             scenarios.removeAll(List.of(Scenario.TEN, Scenario.THOUSAND));
-            return new Plan("quick", 1, 45, 20, 10, scenarios);
+            return new Plan("quick", false, 1, 45, 20, 10, scenarios);
         }
 
         static Plan full() {
-            return new Plan("full", 3, 60, 20, 20, List.of(Scenario.values()));
+            return new Plan("full", false, 3, 60, 20, 20, List.of(Scenario.values()));
         }
 
         Plan only(List<Scenario> wanted) {
-            return new Plan(name, rounds, brokerWarmUpSeconds, warmUpSeconds, seconds, wanted);
+            return new Plan(name, brief, rounds, brokerWarmUpSeconds, warmUpSeconds, seconds, wanted);
         }
 
         Plan withRounds(int count) {
-            return new Plan(name, count, brokerWarmUpSeconds, warmUpSeconds, seconds, scenarios);
+            return new Plan(name, brief, count, brokerWarmUpSeconds, warmUpSeconds, seconds, scenarios);
         }
     }
 
     private final Plan plan;
     private final Path work;
     private final ComparisonResults results = new ComparisonResults();
+    private @Nullable Certificates certificates;
 
     private Comparison(Plan plan, Path work) {
         this.plan = plan;
@@ -84,7 +102,12 @@ public final class Comparison {
 
     public static void main(String[] arguments) throws Exception {
         List<String> given = List.of(arguments);
-        Plan plan = given.contains("--full") ? Plan.full() : Plan.quick();
+        Plan plan = Plan.named(given);
+        boolean tls = given.contains("--tls");
+        if (given.contains("--docs") && (tls || plan.brief())) {
+            System.err.println("error: --docs rewrites the plaintext results of --quick or --full; omit it");
+            System.exit(2);
+        }
         int only = given.indexOf("--only");
         if (only >= 0) {
             plan = plan.only(scenarios(given.get(only + 1)));
@@ -95,12 +118,14 @@ public final class Comparison {
         }
         Path work = Path.of(System.getProperty("compare.work"));
         Comparison comparison = new Comparison(plan, work);
-        comparison.run();
+        comparison.run(tls);
         String slowSync = System.getenv("SLOW_SYNC_US");
-        String title = "Profile `" + plan.name() + "`"
+        String title = "Profile `" + plan.name() + "`" + (tls ? ", with mutual TLS on every connection" : "")
                 + (slowSync == null ? "" : ", with " + slowSync + " us added to every fsync");
         MarkdownReport report = new MarkdownReport(comparison.results, title);
-        String text = String.join(System.lineSeparator(), report.linesWithTargets());
+        String text = String.join(
+                System.lineSeparator(),
+                report.linesWithTargets(tls ? Ratio.withTls(comparison.results) : Ratio.all(comparison.results)));
         System.out.println(text);
         Files.writeString(work.resolve("report.md"), text);
         if (given.contains("--docs")) {
@@ -131,19 +156,23 @@ public final class Comparison {
         return wanted.stream().map(Scenario::valueOf).toList();
     }
 
-    private void run() throws IOException {
+    private void run(boolean tls) throws IOException {
         String kafkaJars = Files.readString(work.resolve("kafka.classpath")).strip();
-        try (Cluster balsa = new BalsaCluster(work.resolve("balsa").toAbsolutePath());
-                Cluster kafka = new KafkaCluster(work.resolve("kafka").toAbsolutePath(), kafkaJars, KAFKA_PORT);
+        try (BalsaCluster balsa = new BalsaCluster(work.resolve("balsa").toAbsolutePath(), tls);
+                Cluster kafka = new KafkaCluster(
+                        work.resolve("kafka").toAbsolutePath(), kafkaJars, KAFKA_PORT, balsa.certificates());
                 Cluster nats = new NatsCluster(work.resolve("nats").toAbsolutePath(), NATS_PORT)) {
             results.add(Probes.take(work));
+            certificates = balsa.certificates();
             balsa.start();
             kafka.start();
             Map<Contender.Product, Cluster> clusters = new EnumMap<>(Contender.Product.class);
             clusters.put(Contender.Product.BALSA, balsa);
             clusters.put(Contender.Product.KAFKA, kafka);
-            boolean wantsNats = plan.scenarios().stream()
-                    .anyMatch(scenario -> scenario.contenders().contains(Contender.NATS));
+            boolean wantsNats = !tls
+                    && !plan.brief()
+                    && plan.scenarios().stream()
+                            .anyMatch(scenario -> scenario.contenders().contains(Contender.NATS));
             if (wantsNats && NatsCluster.isInstalled()) {
                 nats.start();
                 clusters.put(Contender.Product.NATS, nats);
@@ -161,6 +190,9 @@ public final class Comparison {
             for (int round = 0; round < plan.rounds(); round++) {
                 for (Scenario scenario : plan.scenarios()) {
                     List<Contender> order = new ArrayList<>(scenario.contenders());
+                    if (plan.brief()) {
+                        order.retainAll(List.of(Contender.BALSA, Contender.KAFKA));
+                    }
                     if (round % 2 == 1) {
                         Collections.reverse(order);
                     }
@@ -187,7 +219,7 @@ public final class Comparison {
         }
         NEED_OWN_WARM_UP.stream().filter(plan.scenarios()::contains).forEach(loads::add);
         loads.removeIf(scenario -> !scenario.contenders().contains(contender));
-        for (Scenario scenario : loads) {
+        for (Scenario scenario : plan.brief() ? List.of(Scenario.KIB) : loads) {
             String topic = ("warm-up-" + scenario.name() + "-" + contender.name()).toLowerCase(Locale.ROOT);
             cluster.createTopic(topic, scenario.partitions(), contender.topicOptions());
             runClient(
@@ -278,6 +310,7 @@ public final class Comparison {
                 "--enable-native-access=ALL-UNNAMED",
                 "--sun-misc-unsafe-memory-access=allow",
                 "-DBALSA_LOG_LEVEL=error",
+                "-D" + ClientRun.CERTIFICATES + "=" + (certificates == null ? "" : certificates.directory()),
                 "-cp",
                 System.getProperty("java.class.path"),
                 ClientRun.class.getName(),

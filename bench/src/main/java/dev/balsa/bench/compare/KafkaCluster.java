@@ -21,6 +21,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Combined broker and controller processes in KRaft mode. Uses Kafka's defaults except as needed to replicate to every
@@ -46,12 +47,18 @@ public final class KafkaCluster implements Cluster {
     private final int brokers;
     private final List<String> configs;
     private final List<String> jvmOptions;
+    private final @Nullable Certificates certificates;
     private final String clusterId = Uuid.randomUuid().toString();
     private final Map<Integer, Process> processes = new ConcurrentSkipListMap<>();
 
     /** Three brokers for benchmarks; see {@link #KafkaCluster(Path, String, int, int, List, List)}. */
     public KafkaCluster(Path directory, String classPath, int port) {
-        this(directory, classPath, port, 3, List.of(), BENCHMARK_JVM_OPTIONS);
+        this(directory, classPath, port, null);
+    }
+
+    /** @param certificates null for plaintext */
+    KafkaCluster(Path directory, String classPath, int port, @Nullable Certificates certificates) {
+        this(directory, classPath, port, 3, List.of(), BENCHMARK_JVM_OPTIONS, certificates);
     }
 
     /**
@@ -60,6 +67,18 @@ public final class KafkaCluster implements Cluster {
      */
     public KafkaCluster(
             Path directory, String classPath, int port, int brokers, List<String> configs, List<String> jvmOptions) {
+        this(directory, classPath, port, brokers, configs, jvmOptions, null);
+    }
+
+    private KafkaCluster(
+            Path directory,
+            String classPath,
+            int port,
+            int brokers,
+            List<String> configs,
+            List<String> jvmOptions,
+            @Nullable Certificates certificates) {
+        this.certificates = certificates;
         this.directory = directory;
         this.classPath = classPath;
         this.port = port;
@@ -155,8 +174,8 @@ public final class KafkaCluster implements Cluster {
                 "process.roles=broker,controller",
                 "node.id=" + id,
                 "controller.quorum.voters=" + voters,
-                "listeners=PLAINTEXT://127.0.0.1:" + (port + id) + ",CONTROLLER://127.0.0.1:"
-                        + (port + CONTROLLER_PORT_OFFSET + id),
+                "listeners=" + (certificates == null ? "PLAINTEXT" : "SSL") + "://127.0.0.1:" + (port + id)
+                        + ",CONTROLLER://127.0.0.1:" + (port + CONTROLLER_PORT_OFFSET + id),
                 "controller.listener.names=CONTROLLER",
                 "log.dirs=" + home.resolve("data"),
                 "default.replication.factor=" + brokers,
@@ -166,7 +185,8 @@ public final class KafkaCluster implements Cluster {
                 "group.initial.rebalance.delay.ms=0",
                 // By default Kafka deletes gigabytes a minute later, during another measurement.
                 "log.segment.delete.delay.ms=100");
-        return Stream.concat(defaults.stream(), configs.stream()).toList();
+        List<String> security = certificates == null ? List.of() : certificates.kafkaBrokerOptions();
+        return Stream.of(defaults, security, configs).flatMap(List::stream).toList();
     }
 
     private ProcessBuilder java(Path home, String name, String... arguments) {
@@ -251,7 +271,7 @@ public final class KafkaCluster implements Cluster {
     }
 
     private Admin admin() {
-        return Admin.create(new HashMap<>(Map.of("bootstrap.servers", bootstrap())));
+        return Admin.create(new HashMap<>(Certificates.connection(bootstrap(), certificates)));
     }
 
     private static IOException interrupted(InterruptedException e) {

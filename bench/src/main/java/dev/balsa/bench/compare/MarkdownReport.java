@@ -20,12 +20,12 @@ final class MarkdownReport {
     }
 
     /** Returns the measurements, followed by the project's performance targets. */
-    List<String> linesWithTargets() {
+    List<String> linesWithTargets(List<Ratio> targets) {
         List<String> lines = lines();
         lines.add("");
         lines.add("| ratio | measured | target | stretch goal | met |");
         lines.add("|---|---|---|---|---|");
-        Ratio.all(results).forEach(ratio -> lines.add(ratio.row()));
+        targets.forEach(ratio -> lines.add(ratio.row()));
         return lines;
     }
 

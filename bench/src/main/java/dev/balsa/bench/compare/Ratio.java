@@ -134,6 +134,18 @@ record Ratio(String description, OptionalDouble measured, boolean atLeast, doubl
                         ""));
     }
 
+    static List<Ratio> withTls(ComparisonResults results) {
+        return List.of(
+                throughputRatio(
+                        results,
+                        "produce 1 KiB with TLS: records/s, Balsa (durable) : Kafka without fsync",
+                        Scenario.KIB,
+                        KAFKA,
+                        1.2,
+                        ""),
+                throughputRatio(results, "consume with TLS: records/s, Balsa : Kafka", Scenario.READ, KAFKA, 1.2, ""));
+    }
+
     private static double totalCpuPerGb(RunResult result) {
         return result.brokerCpuPerGb() + result.clientCpuPerGb();
     }
