@@ -44,13 +44,25 @@ class PlainProcessRunTest {
         run("restored", "restore-while-lagging broker(1)", "restore-without-witness broker(2)");
     }
 
+    @Test
+    void aSecureClusterLosesNothing() throws Exception {
+        run("secure", lab("secure").secure(), "delete-state broker(2)", "wipe-with-wrong-voters broker(1)");
+    }
+
+    private static LabSettings lab(String name) {
+        return LabSettings.of(HOME.resolve(name), 3, LabSettings.PLAIN_PROCESSES)
+                .shortLived();
+    }
+
     private static void run(String name, String... faults) throws Exception {
+        run(name, lab(name), faults);
+    }
+
+    private static void run(String name, LabSettings lab, String... faults) throws Exception {
         List<String> lines = new ArrayList<>(List.of("balsa-plan 1", "duration " + 1_000 * faults.length + "ms"));
         for (int i = 0; i < faults.length; i++) {
             lines.add((i + 1) + " at " + 1_000 * i + "ms for 2000ms " + faults[i]);
         }
-        LabSettings lab = LabSettings.of(HOME.resolve(name), 3, LabSettings.PLAIN_PROCESSES)
-                .shortLived();
         RunOptions options = new RunOptions(
                 name,
                 lab,
