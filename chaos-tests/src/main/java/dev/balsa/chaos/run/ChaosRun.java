@@ -9,6 +9,8 @@ import dev.balsa.chaos.lab.LabCluster;
 import dev.balsa.chaos.nemesis.BootstrapCrashes;
 import dev.balsa.chaos.nemesis.Nemesis;
 import dev.balsa.chaos.nemesis.PlanTime;
+import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.workload.Bootstrap;
 import dev.balsa.chaos.workload.Load;
@@ -103,6 +105,9 @@ public final class ChaosRun {
                         options.sendsPerSecond(),
                         RunOptions.GROUP)) {
             begin(history, Phase.QUIET, "traffic without faults");
+            if (PlanGenerator.kindsOf(options.plan()).contains(FaultKind.CLOCK_JUMP)) {
+                load.expectClockJumps();
+            }
             load.start();
             PlanTime.elapse(options.quietMs());
             injectFaults(cluster, history, load);

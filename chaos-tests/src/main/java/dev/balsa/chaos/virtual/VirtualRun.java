@@ -310,14 +310,15 @@ public final class VirtualRun {
             await("the final read with read_committed is complete", FINAL_READ_MS, reader::isDone);
         }
         if (compaction != null) {
-            List<FinalKeyReader> keyReaders = compaction.finalReaders().stream()
-                    .map(factory -> {
-                        VirtualClientProcess process = context.newProcess();
-                        FinalKeyReader reader = factory.apply(process);
-                        process.start(reader, () -> 1);
-                        return reader;
-                    })
-                    .toList();
+            List<FinalKeyReader> keyReaders =
+                    compaction.finalReaders(PlanGenerator.kindsOf(plan).contains(FaultKind.CLOCK_JUMP)).stream()
+                            .map(factory -> {
+                                VirtualClientProcess process = context.newProcess();
+                                FinalKeyReader reader = factory.apply(process);
+                                process.start(reader, () -> 1);
+                                return reader;
+                            })
+                            .toList();
             await(
                     "every replica is fully compacted",
                     SETTLE_MS,

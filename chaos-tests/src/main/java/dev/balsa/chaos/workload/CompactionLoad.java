@@ -63,10 +63,15 @@ public final class CompactionLoad {
                 .toList();
     }
 
-    /** The final read of each topic, which may start once the writers have stopped. */
-    public List<Function<ClientProcess, FinalKeyReader>> finalReaders() {
+    /**
+     * The final read of each topic, which may start once the writers have stopped.
+     *
+     * @param hadClockJumps if so, the time limits of compaction are not checked
+     */
+    public List<Function<ClientProcess, FinalKeyReader>> finalReaders(boolean hadClockJumps) {
         return topics.stream()
-                .<Function<ClientProcess, FinalKeyReader>>map(topic -> process -> new FinalKeyReader(process, topic))
+                .<Function<ClientProcess, FinalKeyReader>>map(
+                        topic -> process -> new FinalKeyReader(process, topic, !hadClockJumps))
                 .toList();
     }
 }

@@ -22,11 +22,13 @@ public final class FinalKeyReader extends KeyReader {
     private static final long BACKOFF_MS = 500;
 
     private final Set<Integer> compactedBrokers = new TreeSet<>();
+    private final boolean awaitsCompaction;
     private boolean isDone;
     private @Nullable List<KeyLedger.Read> previous;
 
-    FinalKeyReader(ClientProcess process, CompactionLoad.Topic topic) {
+    FinalKeyReader(ClientProcess process, CompactionLoad.Topic topic, boolean awaitsCompaction) {
         super(process, topic);
+        this.awaitsCompaction = awaitsCompaction;
     }
 
     public boolean isDone() {
@@ -101,7 +103,7 @@ public final class FinalKeyReader extends KeyReader {
                 .map(KeyLedger.Read::key)
                 .distinct()
                 .count();
-        if (wrong.isEmpty() ? liveKeys == all.size() : isStable) {
+        if (wrong.isEmpty() ? !awaitsCompaction || liveKeys == all.size() : isStable) {
             report(broker, wrong);
             endTurn();
         } else {

@@ -50,6 +50,7 @@ public final class Load implements AutoCloseable {
     private final WorkloadContext context;
     private final Set<LoadKind> kinds;
     private final CompactionLoad compaction;
+    private boolean hasClockJumps;
     /** Stopped first, so that the other clients can read their records. */
     private final List<ClientRunner> senders = new ArrayList<>();
 
@@ -269,6 +270,11 @@ public final class Load implements AutoCloseable {
         others.forEach(ClientRunner::start);
     }
 
+    /** Tells the final read not to expect the brokers to keep time limits. */
+    public void expectClockJumps() {
+        hasClockJumps = true;
+    }
+
     /** Crashes and replaces a producer or a group member. A crashed member does not leave its group. */
     public void crash(int pick) {
         List<ClientRunner> candidates = crashTargets.isEmpty() ? others : crashTargets;
@@ -297,7 +303,7 @@ public final class Load implements AutoCloseable {
             readAll(partition, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         }
         if (kinds.contains(LoadKind.COMPACTION)) {
-            for (Function<ClientProcess, FinalKeyReader> factory : compaction.finalReaders()) {
+            for (Function<ClientProcess, FinalKeyReader> factory : compaction.finalReaders(hasClockJumps)) {
                 readKeys(factory, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
             }
         }

@@ -43,7 +43,7 @@ record CompactionPlan(boolean rolls, long boundaryOffset, long tombstoneOffset) 
         long maxAgeMs = Math.max(policy.maxLagMs() - policy.minLagMs(), policy.maxLagMs() / MAX_ROLLS_PER_LAG);
         return active.holdsRecord()
                 && active.nextOffset() > Math.max(committed.boundaryOffset(), log.startOffset())
-                && nowMs - active.firstAppendTimeMs() >= maxAgeMs;
+                && isOlder(active, maxAgeMs, nowMs);
     }
 
     private static long boundary(Log log, long committedOffset, CompactionPolicy policy, long nowMs) {
@@ -59,16 +59,21 @@ record CompactionPlan(boolean rolls, long boundaryOffset, long tombstoneOffset) 
             if (segment.nextOffset() <= committedOffset) {
                 cleanBytes += segment.sizeBytes();
             } else if (segment.nextOffset() > log.limitOffset()
-                    || nowMs - segment.lastAppendTimeMs() < policy.minLagMs()) {
+                    || Math.max(0, nowMs - segment.lastAppendTimeMs()) < policy.minLagMs()) {
                 break;
             } else {
                 boundaryOffset = segment.nextOffset();
                 dirtyBytes += segment.sizeBytes();
-                isOverdue |= nowMs - segment.firstAppendTimeMs() >= policy.maxLagMs();
+                isOverdue |= isOlder(segment, policy.maxLagMs(), nowMs);
             }
         }
         return isOverdue || dirtyBytes >= policy.minDirtyRatio() * (dirtyBytes + cleanBytes)
                 ? boundaryOffset
                 : committedOffset;
+    }
+
+    /** Append times never decrease, so they stay in the future long after a wrong clock is corrected. That must not stop compaction. */
+    private static boolean isOlder(SegmentExtent segment, long ageMs, long nowMs) {
+        return Math.abs(nowMs - segment.firstAppendTimeMs()) >= ageMs;
     }
 }

@@ -51,6 +51,11 @@ class CompactionPlanTest {
     }
 
     @Test
+    void appendTimesInTheFutureDoNotStopCompaction() {
+        assertEquals(new CompactionPlan(true, 300, 0), plan(new CompactionPolicy(NEVER, 0, 500, 1), 310, 0));
+    }
+
+    @Test
     void aTombstoneAgesFromTheRemovalOfItsValues() {
         assertEquals(
                 0, plan(new CompactionPolicy(3_001, 0, NEVER, 1), 310, 4_000).tombstoneOffset());
