@@ -1,5 +1,6 @@
 package dev.balsa.kafka;
 
+import dev.balsa.kafka.admin.AclHandlers;
 import dev.balsa.kafka.admin.ConfigHandlers;
 import dev.balsa.kafka.admin.DeleteRecordsHandler;
 import dev.balsa.kafka.admin.TopicHandlers;
@@ -11,6 +12,7 @@ import dev.balsa.kafka.group.GroupHandlers;
 import dev.balsa.kafka.produce.ProduceHandler;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.ApiTable;
+import dev.balsa.kafka.security.SaslHandlers;
 import dev.balsa.kafka.transaction.TransactionHandlers;
 import dev.balsa.kafka.transaction.TransactionListings;
 import java.util.ArrayList;
@@ -32,6 +34,8 @@ final class Apis {
         handlers.addAll(TopicHandlers.all());
         handlers.addAll(ConfigHandlers.all());
         handlers.add(DeleteRecordsHandler.api());
+        handlers.addAll(AclHandlers.all());
+        handlers.addAll(SaslHandlers.all());
         handlers.add(ApiVersionsHandler.advertising(handlers));
         return new ApiTable(handlers);
     }

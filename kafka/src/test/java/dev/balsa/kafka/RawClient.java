@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
+import javax.net.ssl.SSLException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -21,7 +22,11 @@ public final class RawClient implements AutoCloseable {
     private final DataInputStream input;
 
     public RawClient(int port) throws IOException {
-        socket = new Socket("127.0.0.1", port);
+        this(new Socket("127.0.0.1", port));
+    }
+
+    public RawClient(Socket socket) throws IOException {
+        this.socket = socket;
         socket.setSoTimeout((int) KafkaTestCluster.TIMEOUT.toMillis());
         socket.setTcpNoDelay(true);
         input = new DataInputStream(socket.getInputStream());
@@ -62,7 +67,7 @@ public final class RawClient implements AutoCloseable {
     public byte[] receiveOrClosed() throws IOException {
         try {
             return input.readNBytes(input.readInt());
-        } catch (EOFException | SocketException e) {
+        } catch (EOFException | SocketException | SSLException e) {
             return null;
         }
     }

@@ -4,6 +4,7 @@ import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.peer.transport.EventLoops;
+import dev.balsa.broker.security.BrokerSecurity;
 import java.net.InetSocketAddress;
 import java.util.function.BooleanSupplier;
 
@@ -17,6 +18,7 @@ import java.util.function.BooleanSupplier;
 public record ListenerPorts(
         InetSocketAddress address,
         BrokerApi api,
+        BrokerSecurity security,
         ClientMemory memory,
         RequestObserver observer,
         EventLoops loops,

@@ -96,9 +96,6 @@ public final class BrokerSettings {
             addresses = addresses(config, BrokerKeys.QUORUM_VOTERS, problems);
         }
         SecuritySettings security = SecuritySettings.of(config, problems);
-        if (security.tls() != null && config.get(BrokerKeys.KAFKA_LISTENER).isPresent()) {
-            problems.add("kafka.listener does not support TLS; remove it, or ssl.certificate.location");
-        }
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }

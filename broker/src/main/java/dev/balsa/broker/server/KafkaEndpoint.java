@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.listener.ListenerExtension;
 import dev.balsa.broker.listener.ListenerPorts;
+import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
 import java.util.Optional;
@@ -15,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 record KafkaEndpoint(ListenerExtension.@Nullable Bound listener, Optional<Endpoint> endpoint) implements AutoCloseable {
     /** Binds the listener if it is configured, and registers it to be closed with the broker. */
-    static KafkaEndpoint open(BrokerContext context, ApplicationLayer layer) throws IOException {
+    static KafkaEndpoint open(BrokerContext context, ApplicationLayer layer, BrokerSecurity security)
+            throws IOException {
         BrokerSettings settings = context.settings();
         Endpoint address = settings.kafkaListener().orElse(null);
         if (address == null) {
@@ -30,6 +32,7 @@ record KafkaEndpoint(ListenerExtension.@Nullable Bound listener, Optional<Endpoi
         var ports = new ListenerPorts(
                 GrpcServers.address(address),
                 layer.api(),
+                security,
                 layer.memory(),
                 layer.observer(),
                 network.loops(),

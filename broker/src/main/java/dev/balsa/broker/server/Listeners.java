@@ -46,7 +46,7 @@ final class Listeners {
         peerServer = bindPeerServer(node, replication, control, layer, clientServices);
         context.resources().onClose("peer listener", () -> GrpcServers.shutdownNow(peerServer));
         // Closes after the replicas have stopped, so that Kafka clients get the errors of their pending requests.
-        kafka = KafkaEndpoint.open(context, layer);
+        kafka = KafkaEndpoint.open(context, layer, node.security());
         clientServer = bindClientServer(control, layer, clientServices);
         context.resources().onClose("client listener", () -> drain(replication.host));
     }

@@ -88,6 +88,19 @@ class FeatureControlTest {
     }
 
     @Test
+    void theKafkaAddressIsStoredOnlyFromItsLevel() throws Exception {
+        var listening = new RegisterBroker(new BrokerRegistration(
+                1, directory(1).incarnation(), "h:1", "p:1", "", false, FeatureRange.SUPPORTED, "k:1"));
+        apply(register(1, FeatureRange.BASELINE));
+        apply(listening);
+        assertEquals(register(1, FeatureRange.SUPPORTED).registration(), image.broker(1));
+
+        apply(new RaiseFeatureLevel(FeatureLevel.KAFKA));
+        apply(listening);
+        assertEquals(listening.registration(), image.broker(1));
+    }
+
+    @Test
     void topicOptionsThatOlderLeadersIgnoreNeedTheLevel() throws Exception {
         apply(register(1, FeatureRange.BASELINE));
         apply(new ControllerCommand.CreateTopic("old", 1, 1, Map.of("retention.ms", "5"), false));

@@ -193,7 +193,7 @@ final class LocalCluster {
         if (!configs.containsKey(HTTP_LISTENER)) {
             lines.add(HTTP_LISTENER + "=" + layout.httpEndpoint(brokerId));
         }
-        if (!configs.containsKey(KAFKA_LISTENER) && !layout.secure()) {
+        if (!configs.containsKey(KAFKA_LISTENER)) {
             lines.add(KAFKA_LISTENER + "=" + layout.kafkaEndpoint(brokerId));
         }
         Map<String, String> options =

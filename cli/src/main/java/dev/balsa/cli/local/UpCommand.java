@@ -128,7 +128,7 @@ public final class UpCommand implements Callable<Integer> {
                 "  " + balsa + " topic create logs --partitions 6 --replication-factor " + Math.min(3, members.size()));
         terminal.line("  echo hello | " + balsa + " produce logs");
         terminal.line("  " + balsa + " consume logs --from earliest --until-end");
-        if (!kafka.isEmpty()) {
+        if (!kafka.isEmpty() && !layout.secure()) {
             terminal.line("  kcat -b " + kafka.getFirst() + " -C -t logs -e");
         }
         terminal.line("  " + balsa + " cluster status");

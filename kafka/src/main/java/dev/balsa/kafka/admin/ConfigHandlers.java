@@ -1,5 +1,7 @@
 package dev.balsa.kafka.admin;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.api.AdminApi;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.controller.ControllerCommand;
@@ -123,6 +125,7 @@ public final class ConfigHandlers {
             KafkaRequest request, byte resourceType, String name, boolean allowStale) throws FailureException {
         checkIsTopic(resourceType);
         TopicName.check(name);
+        request.api().access().of(request).require(AclOperation.DESCRIBE_CONFIGS, Resource.topic(name));
         return request.api().admin().describeTopic(request, name, allowStale);
     }
 

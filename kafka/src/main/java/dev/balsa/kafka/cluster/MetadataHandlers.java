@@ -100,8 +100,8 @@ public final class MetadataHandlers {
                 response.topics()
                         .add(new MetadataResponseTopic()
                                 .setName(name)
-                                .setErrorCode(
-                                        missing(name, notCreated.get(name)).code()));
+                                .setErrorCode(missing(name, view.errors().getOrDefault(name, notCreated.get(name)))
+                                        .code()));
             }
         }
         for (Uuid id : ids) {
@@ -116,15 +116,13 @@ public final class MetadataHandlers {
         return response;
     }
 
-    private static Errors missing(String name, @Nullable Failure notCreated) {
+    private static Errors missing(String name, @Nullable Failure cause) {
         try {
             TopicName.check(name);
         } catch (FailureException e) {
             return KafkaErrors.of(e.failure());
         }
-        return notCreated == null || TopicName.isInternal(name)
-                ? Errors.UNKNOWN_TOPIC_OR_PARTITION
-                : KafkaErrors.of(notCreated);
+        return cause == null || TopicName.isInternal(name) ? Errors.UNKNOWN_TOPIC_OR_PARTITION : KafkaErrors.of(cause);
     }
 
     private static MetadataResponseData response(KafkaRequest request, MetadataApi.View view, List<TopicImage> topics) {

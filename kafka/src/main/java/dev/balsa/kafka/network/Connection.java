@@ -5,11 +5,13 @@ import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.api.MemoryAccount;
 import dev.balsa.broker.listener.ListenerPorts;
 import dev.balsa.kafka.protocol.ApiTable;
+import dev.balsa.kafka.security.ConnectionLogin;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -33,6 +35,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private static final int MAX_PIPELINED_BYTES = 4 << 20;
     private static final long RETRY_MS = 20;
     private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long LOGIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
     /** Kafka's default for {@code connections.max.idle.ms}. */
     private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
@@ -40,6 +43,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final ListenerPorts ports;
     private final ApiTable apis;
     private final ConnectionContext context;
+    private final ConnectionLogin login;
+    private final long openedNanos = System.nanoTime();
     private final FrameReader frames;
     private final int maxFrameBytes;
     private final Queue<Exchange> running = new ArrayDeque<>();
@@ -57,8 +62,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
         this.ports = ports;
         this.apis = apis;
         var shares = new ClientMemory.Shares();
-        context = new ConnectionContext(channel, new MemoryAccount(ports.memory(), shares), this::close);
-        frames = new FrameReader(() -> new MemoryAccount(ports.memory(), shares));
+        context = new ConnectionContext(channel, ports, new MemoryAccount(ports.memory(), shares), this::close);
+        login = context.login();
+        frames = new FrameReader(() -> new MemoryAccount(ports.memory(), shares), login::require);
         maxFrameBytes =
                 (int) Math.min(MAX_FRAME_BYTES, ports.memory().requests().limitBytes() * 2 / 5);
     }
@@ -81,6 +87,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         if (cause instanceof IOException) {
             LOG.debug("Kafka connection from {} failed", context.clientHost(), cause);
             var _ = channel.close();
+        } else if (cause.getCause() instanceof NotSslRecordException) {
+            close("it sent plaintext to a TLS port; set its security.protocol to SSL or SASL_SSL");
         } else {
             close(cause.toString());
         }
@@ -95,7 +103,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 && (isScarce(ports.memory().requests())
                         || isScarce(ports.memory().responses()))) {
             close("it has not finished a request or read a response for 10 s while memory is scarce");
-        } else if (running.isEmpty() && quietNanos > IDLE_TIMEOUT_NANOS) {
+        } else if ((running.isEmpty() && quietNanos > IDLE_TIMEOUT_NANOS)
+                || (login.isPending() && nowNanos - openedNanos > LOGIN_TIMEOUT_NANOS)) {
             var _ = channel.close();
         }
     }
@@ -151,7 +160,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void startRequests() {
-        while (!discarding) {
+        String rejection = login.rejection();
+        if (rejection != null && running.isEmpty() && unwrittenResponses == 0) {
+            close(rejection);
+        }
+        while (!discarding && login.rejection() == null) {
             Exchange next = waiting == null ? decodeNext() : waiting;
             waiting = next;
             if (next == null) {
@@ -172,6 +185,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 retryLater();
                 return;
             }
+            if (!ConnectionLogin.isPublic(next.key().id)) {
+                // Again, since the login may have been revoked while the request waited.
+                login.require();
+            }
             waiting = null;
             running.add(next);
             runningBytes += next.sizeBytes();
@@ -185,7 +202,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
             return null;
         }
         try {
-            return new Exchange(context, ports, apis, frame);
+            boolean isRawToken = login.expectsRawToken();
+            if (!isRawToken && !ConnectionLogin.isPublic(frame.bytes().getShort(0))) {
+                login.require();
+            }
+            return new Exchange(context, ports, apis, frame, isRawToken);
         } catch (RuntimeException e) {
             frame.memory().close();
             throw e;

@@ -2,30 +2,53 @@ package dev.balsa.kafka.network;
 
 import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.listener.ListenerPorts;
+import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.kafka.protocol.KafkaConnection;
+import dev.balsa.kafka.security.ConnectionLogin;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The view that handlers have of a connection. */
 final class ConnectionContext implements KafkaConnection {
     private final Channel channel;
+    private final @Nullable SslHandler tls;
     private final String clientHost;
     private final MemoryAccount memory;
     private final Consumer<String> closer;
+    private final ConnectionLogin login;
     private final Cancellation cancellation = new Cancellation();
     private final Map<Class<?>, Object> states = new HashMap<>();
 
     /** @param closer closes the connection for a reason; called on the event loop */
-    ConnectionContext(Channel channel, MemoryAccount memory, Consumer<String> closer) {
+    ConnectionContext(Channel channel, ListenerPorts ports, MemoryAccount memory, Consumer<String> closer) {
         this.channel = channel;
-        this.clientHost = channel.remoteAddress() instanceof InetSocketAddress address ? address.getHostString() : "";
+        this.clientHost = channel.remoteAddress() instanceof InetSocketAddress address
+                ? address.getAddress().getHostAddress()
+                : "";
+        this.tls = channel.pipeline().get(SslHandler.class);
         this.memory = memory;
         this.closer = closer;
+        this.login = new ConnectionLogin(
+                ports.security().authenticator(), ports.api().access(), this, this::certificates);
+        states.put(ConnectionLogin.class, login);
+    }
+
+    private List<X509Certificate> certificates() {
+        return tls == null ? List.of() : BrokerTls.certificates(tls.engine().getSession());
+    }
+
+    ConnectionLogin login() {
+        return login;
     }
 
     /** Idempotent. */
@@ -51,7 +74,7 @@ final class ConnectionContext implements KafkaConnection {
 
     @Override
     public Principal principal() {
-        return Principal.ANONYMOUS;
+        return login.principal();
     }
 
     @Override

@@ -24,6 +24,8 @@ import org.apache.kafka.common.errors.BrokerNotAvailableException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -31,6 +33,7 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.SaslAuthenticateRequest;
 import org.jspecify.annotations.Nullable;
 
 /** One request, from its frame to its encoded response. Only the {@link RequestContext} methods are thread-safe. */
@@ -44,6 +47,7 @@ final class Exchange implements KafkaRequest {
     private final RequestHeader header;
     private final AbstractRequest request;
     private final MemoryAccount memory;
+    private final boolean isRawToken;
     private final boolean hasMemory;
     private final int sizeBytes;
     private final Cancellation cancellation = new Cancellation();
@@ -52,15 +56,24 @@ final class Exchange implements KafkaRequest {
     private @Nullable ApiMessage response;
     private boolean completed;
 
-    /** @throws RuntimeException if the frame is malformed, or its API or version is not served */
-    Exchange(KafkaConnection connection, ListenerPorts ports, ApiTable apis, FrameReader.Frame frame) {
+    /**
+     * @param isRawToken whether the frame is a bare SASL token, which is served as version 0 of SaslAuthenticate
+     * @throws RuntimeException if the frame is malformed, or its API or version is not served
+     */
+    Exchange(
+            KafkaConnection connection,
+            ListenerPorts ports,
+            ApiTable apis,
+            FrameReader.Frame frame,
+            boolean isRawToken) {
+        this.isRawToken = isRawToken;
         this.connection = connection;
         this.ports = ports;
         memory = frame.memory();
         ByteBuffer bytes = frame.bytes();
         sizeBytes = bytes.remaining();
-        short key = bytes.getShort(0);
-        short version = bytes.getShort(Short.BYTES);
+        short key = isRawToken ? ApiKeys.SASL_AUTHENTICATE.id : bytes.getShort(0);
+        short version = isRawToken ? 0 : bytes.getShort(Short.BYTES);
         ApiHandler<?> found = apis.find(key);
         if (found == null || (!found.supports(version) && found.key() != ApiKeys.API_VERSIONS)) {
             throw new InvalidRequestException(
@@ -68,7 +81,11 @@ final class Exchange implements KafkaRequest {
         }
         handler = found;
         BoundedReader reader = new BoundedReader(bytes);
-        if (found.supports(version)) {
+        if (isRawToken) {
+            header = new RequestHeader(found.key(), version, "", 0);
+            request = new SaslAuthenticateRequest(
+                    new SaslAuthenticateRequestData().setAuthBytes(reader.readArray(sizeBytes)), version);
+        } else if (found.supports(version)) {
             short headerVersion = found.key().requestHeaderVersion(version);
             header = new RequestHeader(new RequestHeaderData(reader, headerVersion), headerVersion);
             // Trailing bytes are ignored, because librdkafka sends some.
@@ -142,6 +159,12 @@ final class Exchange implements KafkaRequest {
     List<ByteBuf> encode(ByteBufAllocator allocator) {
         if (response == null || !expectsResponse()) {
             return List.of();
+        }
+        if (isRawToken && response instanceof SaslAuthenticateResponseData sasl) {
+            byte[] token = sasl.authBytes();
+            return sasl.errorCode() == Errors.NONE.code()
+                    ? List.of(allocator.buffer().writeInt(token.length).writeBytes(token))
+                    : List.of();
         }
         var writer = new ResponseWriter(allocator, header.correlationId(), response, version());
         response = null;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Splits a connection's bytes into frames. It reserves memory for a frame before it allocates any. Event loop only. */
 final class FrameReader {
-    private static final int MIN_FRAME_BYTES = 8;
+    private static final int MIN_FRAME_BYTES = 1;
     private static final int SMALL_FRAME_BYTES = 64 << 10;
     private static final int REQUEST_OVERHEAD_BYTES = 1 << 10;
 
@@ -19,12 +19,15 @@ final class FrameReader {
     record Frame(ByteBuffer bytes, MemoryAccount memory) {}
 
     private final Supplier<MemoryAccount> accounts;
+    private final Runnable requireLogin;
     private final Queue<ByteBuf> received = new ArrayDeque<>();
     private final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
     private @Nullable Frame partial;
     private long partialSinceNanos;
 
-    FrameReader(Supplier<MemoryAccount> accounts) {
+    /** @param requireLogin runs before a large frame is allocated, and throws if the client is not authenticated */
+    FrameReader(Supplier<MemoryAccount> accounts, Runnable requireLogin) {
+        this.requireLogin = requireLogin;
         this.accounts = accounts;
     }
 
@@ -73,6 +76,9 @@ final class FrameReader {
             throw new InvalidRequestException(
                     "a request of " + sizeBytes + " bytes is not within " + MIN_FRAME_BYTES + " to " + maxBytes
                             + "; check that the client speaks the Kafka protocol, its security.protocol, and its request size");
+        }
+        if (sizeBytes > SMALL_FRAME_BYTES) {
+            requireLogin.run();
         }
         MemoryAccount memory = accounts.get();
         // Large frames that never complete must leave memory for the small ones.

@@ -5,6 +5,7 @@ import dev.balsa.broker.listener.ListenerExtension;
 import dev.balsa.broker.listener.ListenerPorts;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.kafka.protocol.ApiTable;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
 import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
@@ -107,6 +108,10 @@ public final class KafkaServer implements ListenerExtension.Bound {
     }
 
     private void serve(Channel channel, ApiTable table) {
+        BrokerTls tls = ports.security().tls();
+        if (tls != null) {
+            channel.pipeline().addLast(tls.listenerContext().newHandler(PooledByteBufAllocator.DEFAULT));
+        }
         channel.pipeline().addLast(new Connection(channel, ports, table));
         channel.config()
                 .setAllocator(PooledByteBufAllocator.DEFAULT)

@@ -131,7 +131,9 @@ public final class ProduceHandler {
     private static void describe(
             Failure failure, PartitionProduceResponse result, KafkaRequest request, ProduceResponseData response) {
         Errors error = KafkaErrors.of(failure);
-        result.setErrorCode(error.code()).setErrorMessage(failure.message());
+        // A denial would reveal the name behind a topic id.
+        result.setErrorCode(error.code())
+                .setErrorMessage(error == Errors.TOPIC_AUTHORIZATION_FAILED ? null : failure.message());
         if (error == Errors.UNKNOWN_PRODUCER_ID) {
             // Without a log start offset, the Java producer repeats the batch instead of raising its epoch.
             result.setLogStartOffset(0);

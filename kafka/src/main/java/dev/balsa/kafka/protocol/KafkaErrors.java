@@ -21,6 +21,8 @@ public final class KafkaErrors {
         return switch (failure.reason()) {
             case NOT_LEADER, NO_LEADER, SHUTTING_DOWN, QUORUM_LOST, LEADERSHIP_LOST, STREAM_PARTITION_FAILED ->
                 Errors.NOT_LEADER_OR_FOLLOWER;
+            // The next request closes the connection, and the login on a new one reports the cause.
+            case CREDENTIALS_INVALID -> Errors.NOT_LEADER_OR_FOLLOWER;
             case STALE_LEADER_EPOCH -> Errors.FENCED_LEADER_EPOCH;
             case COMMIT_TIMEOUT, THROTTLED -> Errors.REQUEST_TIMED_OUT;
             case DISK_FULL -> Errors.KAFKA_STORAGE_ERROR;
@@ -73,7 +75,8 @@ public final class KafkaErrors {
     /** For requests to a group or transaction coordinator. */
     public static Errors coordinator(Failure failure) {
         return switch (failure.reason()) {
-            case NOT_LEADER, LEADERSHIP_LOST, SHUTTING_DOWN, STALE_LEADER_EPOCH -> Errors.NOT_COORDINATOR;
+            case NOT_LEADER, LEADERSHIP_LOST, SHUTTING_DOWN, STALE_LEADER_EPOCH, CREDENTIALS_INVALID ->
+                Errors.NOT_COORDINATOR;
             case NO_LEADER, QUORUM_LOST, COMMIT_TIMEOUT, DISK_FULL -> Errors.COORDINATOR_NOT_AVAILABLE;
             case THROTTLED -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
             default -> of(failure);

@@ -1,0 +1,101 @@
+package dev.balsa.kafka.security;
+
+import dev.balsa.broker.access.ScramCredential;
+import dev.balsa.broker.access.ScramMechanism;
+import dev.balsa.broker.api.AccessControl;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.security.Login;
+import dev.balsa.broker.security.LoginThrottle;
+import java.security.NoSuchAlgorithmException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.NameCallback;
+import javax.security.auth.callback.UnsupportedCallbackException;
+import javax.security.sasl.SaslException;
+import javax.security.sasl.SaslServer;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.security.scram.ScramCredentialCallback;
+import org.apache.kafka.common.security.scram.internals.ScramSaslServer;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the SCRAM implementation of kafka-clients (RFC 5802) on Balsa's stored credentials. */
+final class ScramExchange implements SaslExchange {
+    private final ScramMechanism mechanism;
+    private final AccessControl users;
+    private final LoginThrottle throttle;
+    private final RequestContext client;
+    private final SaslServer server;
+    private String user = "";
+    private @Nullable ScramCredential credential;
+    private @Nullable FailureException lookupFailure;
+
+    ScramExchange(ScramMechanism mechanism, AccessControl users, LoginThrottle throttle, RequestContext client) {
+        this.mechanism = mechanism;
+        this.users = users;
+        this.throttle = throttle;
+        this.client = client;
+        try {
+            server = new ScramSaslServer(
+                    org.apache.kafka.common.security.scram.internals.ScramMechanism.forMechanismName(
+                            mechanism.saslName()),
+                    Map.of(),
+                    this::lookUp);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("this Java runtime lacks an algorithm of " + mechanism.saslName(), e);
+        }
+    }
+
+    private void lookUp(Callback[] callbacks) throws UnsupportedCallbackException {
+        for (Callback callback : callbacks) {
+            switch (callback) {
+                case NameCallback name -> user = name.getDefaultName();
+                // The subclass asks for a delegation token.
+                case ScramCredentialCallback request
+                when request.getClass() == ScramCredentialCallback.class -> supply(request);
+                default -> throw new UnsupportedCallbackException(callback);
+            }
+        }
+    }
+
+    private void supply(ScramCredentialCallback request) {
+        try {
+            throttle.check(client.clientHost(), user);
+            ScramCredential found = users.credential(user, mechanism);
+            credential = found;
+            if (found != null) {
+                request.scramCredential(new org.apache.kafka.common.security.scram.ScramCredential(
+                        found.salt(), found.storedKey(), found.serverKey(), found.iterations()));
+            }
+        } catch (FailureException e) {
+            lookupFailure = e;
+        }
+    }
+
+    @Override
+    public CompletableFuture<Step> evaluate(byte[] token) throws FailureException {
+        // Also before the proof, or a client could open many exchanges first and then guess on each.
+        throttle.check(client.clientHost(), user);
+        byte[] challenge;
+        try {
+            challenge = server.evaluateResponse(token);
+        } catch (SaslException | AuthenticationException | IllegalArgumentException e) {
+            throw lookupFailure == null ? rejected() : lookupFailure;
+        }
+        Login login = server.isComplete()
+                ? new Login(Objects.requireNonNull(credential).principal(user), Login.NEVER)
+                : null;
+        return CompletableFuture.completedFuture(new Step(challenge, login));
+    }
+
+    private FailureException rejected() {
+        String message = "the user name or password is wrong";
+        throttle.recordFailure(client.clientHost(), user);
+        users.audit().loginFailed(user, client.clientHost(), client.listener(), message);
+        return Failure.of(ErrorReason.CREDENTIALS_INVALID, message).toException();
+    }
+}
