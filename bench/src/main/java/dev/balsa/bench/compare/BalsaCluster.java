@@ -47,6 +47,10 @@ final class BalsaCluster implements Cluster {
         return processes.bootstrap();
     }
 
+    String kafkaBootstrap() {
+        return processes.kafkaBootstrap();
+    }
+
     @Override
     public List<Long> pids() throws IOException {
         List<Long> pids = new ArrayList<>();

@@ -28,6 +28,9 @@ final class ClientRun {
     /** Names the directory of {@link Certificates}. */
     static final String CERTIFICATES = "compare.certificates";
 
+    /** If true, Kafka's client is used against Balsa too. */
+    static final String KAFKA_CLIENT = "compare.kafka.client";
+
     /** Caps the warm-up's share of the time spent filling the topic for the consume scenario. */
     private static final double MAX_FILL_SECONDS = 20;
 
@@ -163,7 +166,7 @@ final class ClientRun {
     private TransactionalSink transactionalSink(int number) {
         Map<String, String> options = producerOptions();
         options.put("transactional.id", topic + "-" + number);
-        return switch (contender.product()) {
+        return switch (client()) {
             case BALSA -> new BalsaTransactionalSink(options, topic);
             case KAFKA -> new KafkaTransactionalSink(options, topic);
             case NATS -> throw new IllegalStateException("NATS is supported only in produce scenarios");
@@ -203,6 +206,12 @@ final class ClientRun {
         return options;
     }
 
+    private Contender.Product client() {
+        return contender == Contender.BALSA && Boolean.getBoolean(KAFKA_CLIENT)
+                ? Contender.Product.KAFKA
+                : contender.product();
+    }
+
     private Map<String, String> connection() {
         String directory = System.getProperty(CERTIFICATES, "");
         return Certificates.connection(bootstrap, directory.isEmpty() ? null : new Certificates(Path.of(directory)));
@@ -210,7 +219,7 @@ final class ClientRun {
 
     private RecordSink sink(RecordSink.Acknowledgements acknowledgements) {
         Map<String, String> options = producerOptions();
-        return switch (contender.product()) {
+        return switch (client()) {
             case BALSA -> new BalsaSink(options, topic, acknowledgements);
             case KAFKA -> new KafkaSink(options, topic, acknowledgements);
             case NATS -> new NatsSink(bootstrap, topic, scenario.partitions(), acknowledgements);
@@ -220,7 +229,7 @@ final class ClientRun {
     private RecordSource source(boolean fromEnd) {
         Map<String, String> options = connection();
         options.put("isolation.level", scenario.isTransactional() ? "read_committed" : "read_uncommitted");
-        return switch (contender.product()) {
+        return switch (client()) {
             case BALSA -> {
                 List<TopicPartition> all = IntStream.range(0, scenario.partitions())
                         .mapToObj(partition -> new TopicPartition(topic, partition))

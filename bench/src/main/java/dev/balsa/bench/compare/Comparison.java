@@ -92,10 +92,12 @@ public final class Comparison {
 
     private final Plan plan;
     private final Path work;
+    private final boolean usesKafkaClient;
     private final ComparisonResults results = new ComparisonResults();
     private @Nullable Certificates certificates;
 
-    private Comparison(Plan plan, Path work) {
+    private Comparison(Plan plan, Path work, boolean usesKafkaClient) {
+        this.usesKafkaClient = usesKafkaClient;
         this.plan = plan;
         this.work = work;
     }
@@ -104,8 +106,9 @@ public final class Comparison {
         List<String> given = List.of(arguments);
         Plan plan = Plan.named(given);
         boolean tls = given.contains("--tls");
-        if (given.contains("--docs") && (tls || plan.brief())) {
-            System.err.println("error: --docs rewrites the plaintext results of --quick or --full; omit it");
+        boolean usesKafkaClient = given.contains("--kafka-client");
+        if (given.contains("--docs") && (tls || usesKafkaClient || plan.brief())) {
+            System.err.println("error: --docs rewrites the plaintext gRPC results of --quick or --full; omit it");
             System.exit(2);
         }
         int only = given.indexOf("--only");
@@ -117,15 +120,14 @@ public final class Comparison {
             plan = plan.withRounds(Integer.parseInt(given.get(rounds + 1)));
         }
         Path work = Path.of(System.getProperty("compare.work"));
-        Comparison comparison = new Comparison(plan, work);
+        Comparison comparison = new Comparison(plan, work, usesKafkaClient);
         comparison.run(tls);
         String slowSync = System.getenv("SLOW_SYNC_US");
         String title = "Profile `" + plan.name() + "`" + (tls ? ", with mutual TLS on every connection" : "")
+                + (usesKafkaClient ? ", with Kafka's client on both systems" : "")
                 + (slowSync == null ? "" : ", with " + slowSync + " us added to every fsync");
         MarkdownReport report = new MarkdownReport(comparison.results, title);
-        String text = String.join(
-                System.lineSeparator(),
-                report.linesWithTargets(tls ? Ratio.withTls(comparison.results) : Ratio.all(comparison.results)));
+        String text = String.join(System.lineSeparator(), report.linesWithTargets(comparison.targets(tls)));
         System.out.println(text);
         Files.writeString(work.resolve("report.md"), text);
         if (given.contains("--docs")) {
@@ -136,6 +138,13 @@ public final class Comparison {
                 report.writePlots(docs.resolve("images"));
             }
         }
+    }
+
+    private List<Ratio> targets(boolean tls) {
+        if (usesKafkaClient) {
+            return Ratio.withKafkaClient(results);
+        }
+        return tls ? Ratio.withTls(results) : Ratio.all(results);
     }
 
     /** Exits the process if a name is unknown. */
@@ -191,7 +200,8 @@ public final class Comparison {
                 for (Scenario scenario : plan.scenarios()) {
                     List<Contender> order = new ArrayList<>(scenario.contenders());
                     if (plan.brief()) {
-                        order.retainAll(List.of(Contender.BALSA, Contender.KAFKA));
+                        boolean wantsFsync = usesKafkaClient && order.contains(Contender.KAFKA_FSYNC);
+                        order.retainAll(List.of(Contender.BALSA, wantsFsync ? Contender.KAFKA_FSYNC : Contender.KAFKA));
                     }
                     if (round % 2 == 1) {
                         Collections.reverse(order);
@@ -310,13 +320,14 @@ public final class Comparison {
                 "--enable-native-access=ALL-UNNAMED",
                 "--sun-misc-unsafe-memory-access=allow",
                 "-DBALSA_LOG_LEVEL=error",
+                "-D" + ClientRun.KAFKA_CLIENT + "=" + usesKafkaClient,
                 "-D" + ClientRun.CERTIFICATES + "=" + (certificates == null ? "" : certificates.directory()),
                 "-cp",
                 System.getProperty("java.class.path"),
                 ClientRun.class.getName(),
                 scenario.name(),
                 contender.name(),
-                cluster.bootstrap(),
+                usesKafkaClient && cluster instanceof BalsaCluster balsa ? balsa.kafkaBootstrap() : cluster.bootstrap(),
                 topic,
                 Double.toString(warmUpSeconds),
                 Double.toString(seconds),

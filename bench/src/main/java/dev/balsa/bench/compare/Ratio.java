@@ -146,6 +146,25 @@ record Ratio(String description, OptionalDouble measured, boolean atLeast, doubl
                 throughputRatio(results, "consume with TLS: records/s, Balsa : Kafka", Scenario.READ, KAFKA, 1.2, ""));
     }
 
+    /** The targets when both systems serve Kafka's client. */
+    static List<Ratio> withKafkaClient(ComparisonResults results) {
+        return List.of(
+                throughputRatio(
+                        results,
+                        "produce 1 KiB with Kafka's client: records/s, Balsa : Kafka with fsync",
+                        Scenario.KIB,
+                        KAFKA_FSYNC,
+                        2,
+                        ""),
+                throughputRatio(
+                        results,
+                        "consume with Kafka's client: records/s, Balsa : Kafka",
+                        Scenario.READ,
+                        KAFKA,
+                        0.8,
+                        ""));
+    }
+
     private static double totalCpuPerGb(RunResult result) {
         return result.brokerCpuPerGb() + result.clientCpuPerGb();
     }

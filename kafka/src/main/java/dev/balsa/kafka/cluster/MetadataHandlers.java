@@ -55,7 +55,7 @@ public final class MetadataHandlers {
                                 DescribeClusterRequestData.class,
                                 MetadataHandlers::describeCluster)
                         .withNote(
-                                "Broker endpoints only. Any broker is reported as the controller and relays requests to the active one."));
+                                "Broker endpoints only. Every broker relays admin requests to the active controller."));
     }
 
     private static CompletableFuture<MetadataResponseData> metadata(KafkaRequest request, MetadataRequestData body)

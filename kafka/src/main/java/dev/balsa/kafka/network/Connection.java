@@ -64,7 +64,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         var shares = new ClientMemory.Shares();
         context = new ConnectionContext(channel, ports, new MemoryAccount(ports.memory(), shares), this::close);
         login = context.login();
-        frames = new FrameReader(() -> new MemoryAccount(ports.memory(), shares), login::require);
+        frames = new FrameReader(() -> new MemoryAccount(ports.memory(), shares), login);
         maxFrameBytes =
                 (int) Math.min(MAX_FRAME_BYTES, ports.memory().requests().limitBytes() * 2 / 5);
     }

@@ -1,6 +1,7 @@
 package dev.balsa.kafka.network;
 
 import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.kafka.security.ConnectionLogin;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -19,15 +20,14 @@ final class FrameReader {
     record Frame(ByteBuffer bytes, MemoryAccount memory) {}
 
     private final Supplier<MemoryAccount> accounts;
-    private final Runnable requireLogin;
+    private final ConnectionLogin login;
     private final Queue<ByteBuf> received = new ArrayDeque<>();
     private final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
     private @Nullable Frame partial;
     private long partialSinceNanos;
 
-    /** @param requireLogin runs before a large frame is allocated, and throws if the client is not authenticated */
-    FrameReader(Supplier<MemoryAccount> accounts, Runnable requireLogin) {
-        this.requireLogin = requireLogin;
+    FrameReader(Supplier<MemoryAccount> accounts, ConnectionLogin login) {
+        this.login = login;
         this.accounts = accounts;
     }
 
@@ -78,12 +78,14 @@ final class FrameReader {
                             + "; check that the client speaks the Kafka protocol, its security.protocol, and its request size");
         }
         if (sizeBytes > SMALL_FRAME_BYTES) {
-            requireLogin.run();
+            login.require();
         }
         MemoryAccount memory = accounts.get();
-        // Large frames that never complete must leave memory for the small ones.
+        // Frames that are large or unauthenticated may never complete, and must leave memory for the others.
         memory.setPriority(
-                sizeBytes > SMALL_FRAME_BYTES ? MemoryAccount.Priority.LONG_POLL : MemoryAccount.Priority.NORMAL);
+                sizeBytes > SMALL_FRAME_BYTES || login.isPending()
+                        ? MemoryAccount.Priority.LONG_POLL
+                        : MemoryAccount.Priority.NORMAL);
         if (!memory.reserve((long) sizeBytes + REQUEST_OVERHEAD_BYTES)) {
             return null;
         }
