@@ -1,7 +1,7 @@
 import java.time.Duration;
 import org.apache.kafka.streams.tests.SmokeTestDriver;
 
-/** Like {@code StreamsSmokeTest FILE run}, with a tenth of the records in a sixth of the time. */
+/** Like {@code StreamsSmokeTest FILE run}, with 500 records in 15 s instead of 20,000 in 90 s. */
 public final class ShortSmokeDriver {
     private static final int KEYS = 10;
     private static final int RECORDS_PER_KEY = 50;

@@ -147,8 +147,9 @@ def connect(cluster, *pages):
 
 def smoke(cluster):
     path = classpath(HERE / "pom.xml")
-    for topic in SMOKE_TOPICS:
-        cluster.balsa("topic", "create", topic, "--partitions", 3 if IS_LONG else 2, "--replication-factor", 3).finish()
+    options = ["--partitions", 3 if IS_LONG else 2, "--replication-factor", 3]
+    for creation in [cluster.balsa("topic", "create", topic, *options) for topic in SMOKE_TOPICS]:
+        creation.finish()
     properties = WORK / "smoke.properties"
     properties.write_text(f"bootstrap.servers={cluster.kafka}\nprocessing.guarantee=exactly_once_v2\nstate.dir={WORK / 'smoke'}\n")
     test = "org.apache.kafka.streams.tests.StreamsSmokeTest"
