@@ -201,7 +201,8 @@ public final class ConfigHandlers {
             } else if (operation != AlterConfigOp.OpType.DELETE) {
                 throw Errors.INVALID_CONFIG.exception("cannot append to or subtract from "
                         + TopicName.quoted(config.name()) + "; set the whole value");
-            } else if (!TopicConfigs.isNotStored(config.name())) {
+            } else if (TopicOption.of(config.name()).isPresent()) {
+                // MirrorMaker 2 deletes each of Kafka's options that has its default value on the source.
                 reset.add(config.name());
             }
         }
