@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs seeds against one mutant until one fails. */
 final class MutantRunner {
-    static final int SEED_BUDGET = 300;
+    static final int SEED_BUDGET = 1_500;
 
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
