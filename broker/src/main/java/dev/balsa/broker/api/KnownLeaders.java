@@ -19,17 +19,21 @@ public final class KnownLeaders implements LeaderLookup {
     private final MetadataSource metadata;
     private final LeadershipTable leaderships;
     private final IntPredicate isDead;
+    private final IntPredicate isReachable;
     private final Consumer<GroupId> onLeaderNeeded;
 
     /**
      * @param isDead tests a broker id; a dead broker is not returned as a leader even if no successor was elected
-     * @param onLeaderNeeded receives the groups without a leader that a client has asked for
+     * @param isReachable tests a broker id, and notices a failure seconds before {@code isDead}
+     * @param onLeaderNeeded receives the groups without a reachable leader that a client has asked for
      */
     public KnownLeaders(
             MetadataSource metadata,
             LeadershipTable leaderships,
             IntPredicate isDead,
+            IntPredicate isReachable,
             Consumer<GroupId> onLeaderNeeded) {
+        this.isReachable = isReachable;
         this.onLeaderNeeded = onLeaderNeeded;
         this.isDead = isDead;
         this.metadata = metadata;
@@ -57,7 +61,7 @@ public final class KnownLeaders implements LeaderLookup {
 
     private LeaderAddress leaderForClient(GroupId group) {
         LeaderAddress leader = leader(group);
-        if (!leader.isKnown()) {
+        if (!leader.isKnown() || !isReachable.test(leader.leaderId())) {
             onLeaderNeeded.accept(group);
         }
         return leader;

@@ -63,7 +63,12 @@ final class ControlPlane {
         ClusterAddresses addresses = replication.addresses;
         transport = replication.transport;
         IntUnaryOperator reconnects = node.prober()::reconnects;
-        leaders = new KnownLeaders(metadata, replication.leaderships, this::isDead, replication.host::prioritize);
+        leaders = new KnownLeaders(
+                metadata,
+                replication.leaderships,
+                this::isDead,
+                id -> id == context.brokerId() || replication.transport.isConnected(id),
+                replication.host::prioritize);
         peerChannels = context.openChannels("peer requests", addresses::endpoint, reconnects);
         relayChannels = context.openChannels("console requests", addresses::endpoint, reconnects);
         IntFunction<String> forwardTo =

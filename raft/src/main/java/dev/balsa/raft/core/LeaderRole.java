@@ -52,6 +52,7 @@ final class LeaderRole implements RoleState {
      */
     static RoleState begin(GroupState state, long campaignTick, Effects out) {
         state.becomeLeader();
+        state.liveness.onElected();
         LeaderRole role = new LeaderRole(state, campaignTick);
         role.peers.syncWithConfiguration(state, role.rounds.latest());
         role.log.appendNoop(out);

@@ -129,6 +129,11 @@ public final class GroupLiveness {
         }
     }
 
+    /** The clients that waited for an election say nothing about who will wait for the next one. */
+    public void onElected() {
+        clientTick = NEVER;
+    }
+
     public boolean hasWaitingClients() {
         return liveness.tick() - clientTick < (long) CLIENT_TIMEOUTS * timeouts.silenceTicks();
     }
@@ -151,10 +156,6 @@ public final class GroupLiveness {
         if (mayQuiesce()) {
             liveness.pacer().begin(this, liveness.tick());
         }
-    }
-
-    public boolean hasTurn() {
-        return hasTurn;
     }
 
     public void endTurn() {

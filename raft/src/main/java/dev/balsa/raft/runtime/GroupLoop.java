@@ -34,6 +34,7 @@ final class GroupLoop {
 
     private static final int EVENTS_PER_CLOCK_CHECK = 32;
     private static final int SHUTDOWN_TURNS = 16;
+    private static final int MAX_QUIESCENT_HANDOVERS = 512;
 
     private final HostSettings settings;
     private final HostPorts ports;
@@ -214,8 +215,17 @@ final class GroupLoop {
         groups.remove(group.id(), group);
     }
 
+    /**
+     * Hands over every active group, but only some quiescent ones: thousands would overflow the queues to the peers and
+     * start their elections at once. The followers of the others hold paced elections when the connection closes.
+     */
     void resignAll() {
-        groups.values().forEach(group -> group.step(new Input.Resign()));
+        int quiescent = 0;
+        for (HostedGroup group : groups.values()) {
+            if (group.isLeader() && (!group.isQuiescent() || ++quiescent <= MAX_QUIESCENT_HANDOVERS)) {
+                group.step(new Input.Resign());
+            }
+        }
     }
 
     void markDirty(HostedGroup group) {

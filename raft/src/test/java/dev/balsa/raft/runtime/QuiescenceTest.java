@@ -260,6 +260,18 @@ class QuiescenceTest {
     }
 
     @Test
+    void shutdownHandsOverSomeGroupsAndLeavesTheRestToPacedElections() {
+        Broker leader = start(16, 700);
+
+        leader.running().close();
+        cluster.run(20);
+
+        assertEquals(512, led(broker(2)) + led(broker(3)));
+        cluster.kill(leader);
+        awaitQuiescence();
+    }
+
+    @Test
     void fullRestartElectsAllGroups() {
         start(9, 600);
 

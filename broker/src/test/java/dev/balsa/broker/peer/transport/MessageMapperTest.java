@@ -52,7 +52,10 @@ class MessageMapperTest {
             LaneRequest read = MARSHALLER.parse(new ByteArrayInputStream(bytes));
             assertSame(message, onlyMessage(read.getFrame()));
         }
-        assertEquals(Set.of(RaftMessage.class.getPermittedSubclasses()), kinds, "all kinds were tried");
+        Set<Class<?>> all = new HashSet<>(List.of(RaftMessage.class.getPermittedSubclasses()));
+        all.remove(RaftMessage.Quiescence.class);
+        all.addAll(List.of(RaftMessage.Quiescence.class.getPermittedSubclasses()));
+        assertEquals(all, kinds, "all kinds were tried");
     }
 
     private static PeerFrame frame(dev.balsa.raft.runtime.GroupMessage message) {
