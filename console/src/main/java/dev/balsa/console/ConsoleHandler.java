@@ -1,6 +1,7 @@
 package dev.balsa.console;
 
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -107,6 +108,12 @@ final class ConsoleHandler extends Handler.Abstract {
                     "this node is not serving: "
                             + String.join("; ", node.status().problems()));
         }
+        RequestContext context;
+        try {
+            context = broker.context(request, TIMEOUT);
+        } catch (FailureException e) {
+            return failed(e.failure(), broker, request, headers);
+        }
         Map<String, String> parameters = new HashMap<>();
         Request.extractQueryParameters(request).forEach(field -> parameters.put(field.getName(), field.getValue()));
         ByteBuffer bytes = route.changesState() ? Content.Source.asByteBuffer(request) : ByteBuffer.allocate(0);
@@ -117,7 +124,7 @@ final class ConsoleHandler extends Handler.Abstract {
             return Reply.error(
                     HttpStatus.BAD_REQUEST_400, "INVALID_REQUEST", "the body is not valid UTF-8; send JSON in UTF-8");
         }
-        var call = new Call(broker.api(), broker.context(request, TIMEOUT), new Query(path, parameters, body), false);
+        var call = new Call(broker.api(), context, new Query(path, parameters, body), false);
         try {
             byte[] content = call.serve();
             if (route.mediaType().equals(Route.BINARY)) {
@@ -125,9 +132,13 @@ final class ConsoleHandler extends Handler.Abstract {
             }
             return new Reply(HttpStatus.OK_200, route.mediaType(), content);
         } catch (FailureException | RuntimeException e) {
-            Failure failure = Futures.failure(e);
-            return Reply.error(status(failure.reason()), failure.reason().name(), failure.message());
+            return failed(Futures.failure(e), broker, request, headers);
         }
+    }
+
+    private static Reply failed(Failure failure, BrokerAccess broker, Request request, HttpFields.Mutable headers) {
+        int status = broker.rejectionStatus(failure, request, headers).orElse(status(failure.reason()));
+        return Reply.error(status, failure.reason().name(), failure.message());
     }
 
     private static Reply methodNotAllowed(String allowed, HttpFields.Mutable headers) {

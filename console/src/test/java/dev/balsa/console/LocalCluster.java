@@ -74,6 +74,10 @@ final class LocalCluster implements AutoCloseable {
         return options;
     }
 
+    int httpPort(int id) {
+        return port(id, 2);
+    }
+
     Reply get(int id, String target) throws IOException {
         return Reply.request(port(id, 2), "GET " + target, "", "Host: localhost");
     }

@@ -81,6 +81,14 @@ public final class AccessControl implements MetadataListener {
         return settings.isEnabled();
     }
 
+    /** False while a restarted broker catches up, since the image that it has stored may lack the latest revocations. */
+    public boolean isLoaded() {
+        if (!isLoaded && (isCaughtUp.getAsBoolean() || clock.nanos() - startedNanos >= MAX_CATCH_UP_NANOS)) {
+            isLoaded = true;
+        }
+        return isLoaded;
+    }
+
     public AuditLog audit() {
         return audit;
     }
@@ -185,14 +193,10 @@ public final class AccessControl implements MetadataListener {
         }
     }
 
-    /** The image that a broker has stored may lack the latest revocations. */
     private SecurityImage loaded() throws FailureException {
-        if (!isLoaded) {
-            if (!isCaughtUp.getAsBoolean() && clock.nanos() - startedNanos < MAX_CATCH_UP_NANOS) {
-                throw Failures.noLeader("this broker is still loading users and ACLs")
-                        .toException();
-            }
-            isLoaded = true;
+        if (!isLoaded()) {
+            throw Failures.noLeader("this broker is still loading users and ACLs")
+                    .toException();
         }
         return current();
     }

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Appends record batches to partitions. See {@link WriteValidation} for the threads that validate them. */
@@ -248,6 +249,15 @@ public final class ProduceApi {
                 context,
                 stream,
                 client);
+    }
+
+    /**
+     * Watches a stream that the front end serves as a series of requests instead of a session.
+     *
+     * @param onRevoked must end the stream; called on any thread
+     */
+    public ProduceStreamWatch watchStream(RequestContext context, Consumer<Failure> onRevoked) {
+        return new ProduceStreamWatch(accessControl, context, onRevoked);
     }
 
     static Result<ProduceOutcome.Appended> result(ProduceOutcome outcome, PartitionRouter router) {

@@ -1,7 +1,5 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.access.AclOperation;
-import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
@@ -14,8 +12,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,8 +75,7 @@ public final class ProduceSession {
     private final AccessControl accessControl;
     private final Quotas.Meter meter;
 
-    /** The topics that the session has been allowed to write to. */
-    private final Set<String> topics = ConcurrentHashMap.newKeySet();
+    private final ProduceStreamWatch watch;
 
     private final RequestContext context;
     private final ResponseStream stream;
@@ -88,8 +83,6 @@ public final class ProduceSession {
     private final SerialExecutor serial = new SerialExecutor(this::fail);
     private final Map<PartitionId, ResponseOrder<Response>> partitions = new HashMap<>();
     private final ArrayDeque<Response> outgoing = new ArrayDeque<>();
-    /** Confined to the calls of {@link #submit}. */
-    private boolean isWatched;
 
     private boolean flushScheduled;
     private boolean requested = true;
@@ -116,6 +109,7 @@ public final class ProduceSession {
         this.clock = clock;
         this.accessControl = accessControl;
         this.meter = meter;
+        this.watch = new ProduceStreamWatch(accessControl, context, this::revoke);
         this.context = context;
         this.stream = stream;
         this.client = client;
@@ -132,6 +126,7 @@ public final class ProduceSession {
     public void submit(long correlationId, ProduceApi.Request request) throws FailureException {
         Access access = accessControl.of(context);
         request.validate(MAX_WRITES);
+        watch.onRequest(request.writes().stream().map(write -> write.partition().topic()));
         long deadlineNanos = clock.nanos() + request.timeoutNanos(context);
         boolean charged = budget.tryAcquire(context.memory().produceShare(), request.sizeBytes());
         InFlight inFlight = new InFlight(correlationId, request, deadlineNanos, charged);
@@ -141,9 +136,7 @@ public final class ProduceSession {
             RequestRegistration registration = validation.newRegistration(request, router, access);
             for (ProduceApi.Write write : request.writes()) {
                 Failure denial = request.denial(access, write.partition().topic());
-                if (denial == null && access.isRestricted()) {
-                    topics.add(write.partition().topic());
-                }
+
                 prepared.add(
                         denial == null
                                 ? prepare(inFlight, write.chargedTo(meter, write.resume()), registration)
@@ -154,27 +147,8 @@ public final class ProduceSession {
             throw e;
         }
         serial.execute(() -> admit(inFlight, request.writes(), prepared));
-        if (!isWatched) {
-            isWatched = true;
-            AccessWatch watch = accessControl.watch(
-                    access,
-                    this::requireSomeTopic,
-                    failure -> serial.execute(() -> {
-                        if (!closed) {
-                            fail(failure.toException());
-                        }
-                    }));
-            context.memory().whenClosed(watch::close);
-        }
     }
 
-    /** A stream carries the writes to many topics, so it ends only when none of them is left. Each write is authorized anyway. */
-    private void requireSomeTopic(Access access) throws FailureException {
-        List<Resource> used = topics.stream().map(Resource::topic).toList();
-        if (!used.isEmpty() && used.stream().noneMatch(topic -> access.allows(AclOperation.WRITE, topic))) {
-            access.require(AclOperation.WRITE, used.getFirst());
-        }
-    }
     /** Signals the end of the requests. The stream completes after the last result. */
     public void halfClose() {
         serial.execute(() -> {
@@ -329,6 +303,14 @@ public final class ProduceSession {
             requested = true;
             requestWithinQuota();
         }
+    }
+
+    private void revoke(Failure failure) {
+        serial.execute(() -> {
+            if (!closed) {
+                fail(failure.toException());
+            }
+        });
     }
 
     private void requestWithinQuota() {

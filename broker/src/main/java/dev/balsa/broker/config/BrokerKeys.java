@@ -284,6 +284,12 @@ public final class BrokerKeys {
             "",
             "Principals that may do everything, whatever the ACLs say. Set the same list on all brokers.");
 
+    public static final ConfigKey<Boolean> METRICS_ANONYMOUS_ENABLE = new ConfigKey<>(
+            "metrics.anonymous.enable",
+            ConfigType.flag(),
+            "false",
+            "Serves /metrics without credentials although authorization is enabled. Otherwise a scrape needs DESCRIBE on the cluster. Metrics name topics and groups.");
+
     public static final ConfigKey<String> BOOTSTRAP_ADMIN_USER = new ConfigKey<>(
             "bootstrap.admin.user",
             ConfigType.text(255),
@@ -356,6 +362,7 @@ public final class BrokerKeys {
             SHUTDOWN_TIMEOUT_MS,
             AUTHORIZATION_ENABLE,
             SUPER_USERS,
+            METRICS_ANONYMOUS_ENABLE,
             BOOTSTRAP_ADMIN_USER,
             BOOTSTRAP_ADMIN_PASSWORD_FILE,
             FAULT_INJECTION_ENABLE);

@@ -1,6 +1,8 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.ProduceApi;
+import dev.balsa.broker.api.ProduceStreamWatch;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -36,6 +38,7 @@ final class ForwardedProduceStream implements StreamObserver<ProduceStreamReques
     private final GrpcCall call;
     private final ServerCallStreamObserver<ProduceStreamResponse> responses;
     private final Producer producer;
+    private final ProduceStreamWatch watch;
     private final Set<TopicPartition> failed = new HashSet<>();
     private boolean isServing;
     private boolean isWaitingForClient;
@@ -43,10 +46,14 @@ final class ForwardedProduceStream implements StreamObserver<ProduceStreamReques
     private boolean isClosed;
 
     ForwardedProduceStream(
-            GrpcCall call, ServerCallStreamObserver<ProduceStreamResponse> responses, Producer producer) {
+            GrpcCall call,
+            ServerCallStreamObserver<ProduceStreamResponse> responses,
+            ProduceApi api,
+            Producer producer) {
         this.call = call;
         this.responses = responses;
         this.producer = producer;
+        this.watch = api.watchStream(call, this::revoke);
         call.onReady(this::requestNextIfReady);
     }
 
@@ -87,6 +94,8 @@ final class ForwardedProduceStream implements StreamObserver<ProduceStreamReques
 
     private CompletableFuture<ProduceResponse> produce(ProduceRequest request) {
         try {
+            watch.onRequest(request.getWritesList().stream()
+                    .map(write -> write.getTarget().getTopic()));
             return producer.produce(request);
         } catch (FailureException e) {
             if (!e.failure().reason().isRetriable()) {
@@ -107,6 +116,9 @@ final class ForwardedProduceStream implements StreamObserver<ProduceStreamReques
 
     private synchronized void respond(
             ProduceStreamResponse.Builder response, List<Integer> indexes, ProduceResponse results) {
+        if (isClosed) {
+            return;
+        }
         boolean isTracked = true;
         for (int i = 0; i < indexes.size(); i++) {
             PartitionWriteResult result = results.getResults(i);
@@ -140,6 +152,10 @@ final class ForwardedProduceStream implements StreamObserver<ProduceStreamReques
             call.setStalled(false);
             responses.request(1);
         }
+    }
+
+    private synchronized void revoke(Failure failure) {
+        fail(isServing ? failure.withOutcomeUnknown() : failure);
     }
 
     private synchronized void fail(Failure failure) {

@@ -132,7 +132,7 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                     identity.checkCluster(request.getClusterId());
                     clusterChecked = true;
                     if (request.getForward()) {
-                        forwarded = new ForwardedProduceStream(call, responses, unary -> produce(call, unary));
+                        forwarded = new ForwardedProduceStream(call, responses, api, unary -> produce(call, unary));
                     }
                 }
                 if (forwarded != null) {

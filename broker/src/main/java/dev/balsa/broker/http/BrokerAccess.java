@@ -4,17 +4,27 @@ import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.ClientMemory;
 import dev.balsa.broker.api.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.config.AuthenticationMethod;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.security.Authenticator;
 import java.time.Duration;
+import java.util.OptionalInt;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
 
 /** Connects HTTP handlers to a running broker's application layer. Thread-safe. */
 public final class BrokerAccess {
     private final BrokerApi api;
     private final ClientMemory memory;
+    private final Authenticator authenticator;
     /** All HTTP clients together may use as much memory as one gRPC connection. */
     private final ClientMemory.Shares shares = new ClientMemory.Shares();
 
-    public BrokerAccess(BrokerApi api, ClientMemory memory) {
+    public BrokerAccess(BrokerApi api, ClientMemory memory, Authenticator authenticator) {
+        this.authenticator = authenticator;
         this.api = api;
         this.memory = memory;
     }
@@ -23,8 +33,41 @@ public final class BrokerAccess {
         return api;
     }
 
-    /** Creates the context for one API call. It is cancelled and its memory released when the request ends. */
-    public RequestContext context(Request request, Duration timeout) {
-        return new HttpCall(request, timeout, new MemoryAccount(memory, shares));
+    /**
+     * Authenticates a request, which may block, and creates its context. That is cancelled and its memory released when the request ends.
+     *
+     * @throws FailureException if the credentials are missing or invalid
+     */
+    public RequestContext context(Request request, Duration timeout) throws FailureException {
+        return new HttpCall(
+                HttpLogins.authenticate(authenticator, request, timeout),
+                request,
+                timeout,
+                new MemoryAccount(memory, shares));
+    }
+
+    /** Returns the status for a failed login or authorization, and adds the challenge that status 401 needs. Empty for other errors. */
+    public OptionalInt rejectionStatus(Failure failure, Request request, HttpFields.Mutable responseHeaders) {
+        // A browser sends a password only after a challenge, also to a listener that admits anonymous clients.
+        boolean mayLogIn = authenticator.accepts(AuthenticationMethod.PASSWORD)
+                && !request.getHeaders().contains(HttpHeader.AUTHORIZATION)
+                && TlsConnectors.certificates(request).isEmpty();
+        int status = switch (failure.reason()) {
+            case CREDENTIALS_MISSING, CREDENTIALS_INVALID, CREDENTIALS_EXPIRED -> HttpStatus.UNAUTHORIZED_401;
+            case TOO_MANY_FAILED_LOGINS -> HttpStatus.TOO_MANY_REQUESTS_429;
+            case TOPIC_AUTHORIZATION_FAILED,
+                    GROUP_AUTHORIZATION_FAILED,
+                    TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+                    CLUSTER_AUTHORIZATION_FAILED -> mayLogIn ? HttpStatus.UNAUTHORIZED_401 : HttpStatus.FORBIDDEN_403;
+            default -> 0;
+        };
+        if (status == HttpStatus.UNAUTHORIZED_401) {
+            responseHeaders.put(
+                    HttpHeader.WWW_AUTHENTICATE,
+                    authenticator.accepts(AuthenticationMethod.PASSWORD)
+                            ? "Basic realm=\"Balsa\", charset=\"UTF-8\""
+                            : "Bearer realm=\"Balsa\"");
+        }
+        return status == 0 ? OptionalInt.empty() : OptionalInt.of(status);
     }
 }

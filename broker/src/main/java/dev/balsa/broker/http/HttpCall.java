@@ -8,16 +8,18 @@ import org.eclipse.jetty.server.Request;
 
 /** Presents one HTTP request to the application layer. */
 final class HttpCall implements RequestContext {
+    private final Principal principal;
     private final MemoryAccount memory;
     private final String clientHost;
     private final long deadlineNanos;
     private volatile Runnable cancelHandler = () -> {};
     private volatile boolean cancelled;
 
-    HttpCall(Request request, Duration timeout, MemoryAccount memory) {
+    HttpCall(Principal principal, Request request, Duration timeout, MemoryAccount memory) {
         deadlineNanos = System.nanoTime() + timeout.toNanos();
         this.memory = memory;
-        clientHost = Request.getRemoteAddr(request);
+        this.principal = principal;
+        clientHost = HttpLogins.host(request);
         request.addFailureListener(_ -> cancel());
         Request.addCompletionListener(request, _ -> {
             cancel();
@@ -32,7 +34,7 @@ final class HttpCall implements RequestContext {
 
     @Override
     public Principal principal() {
-        return Principal.ANONYMOUS;
+        return principal;
     }
 
     @Override

@@ -113,7 +113,9 @@ public final class HttpListener {
         SizeLimitHandler bounded = new SizeLimitHandler(MAX_BODY_BYTES, -1);
         bounded.setHandler(added);
 
-        QoSHandler scrapes = limit(MAX_SCRAPES, new ReadOnlyHandler(METRICS_PATH, () -> scrape(metrics)));
+        QoSHandler scrapes = limit(
+                MAX_SCRAPES,
+                new MetricsGuard(METRICS_PATH, node, new ReadOnlyHandler(METRICS_PATH, () -> scrape(metrics))));
         scrapes.includePath(METRICS_PATH);
         // Not a PathMappingsHandler: below one that has no ContextHandler, Request.getPathInContext throws in Jetty
         // 12.1.13.

@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.AccessControl;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.config.BrokerKeys;
@@ -41,6 +42,7 @@ public final class Broker implements AutoCloseable {
     private final StateMachines machines;
     private final ControlPlane control;
     private final BrokerApi api;
+    private final AccessControl access;
     private final Listeners listeners;
     private final @Nullable BrokerMonitoring monitoring;
     private volatile boolean closed;
@@ -74,11 +76,20 @@ public final class Broker implements AutoCloseable {
                     requests == null ? RequestObserver.NONE : requests,
                     () -> Optional.ofNullable(monitoring()).map(BrokerMonitoring::stats));
             api = layer.api();
+            access = layer.api().access();
             listeners = new Listeners(context, node, replication, control, layer);
             monitoring = requests == null
                     ? null
                     : new BrokerMonitoring(
-                            context, metadata, replication, machines, control, layer, listeners, requests);
+                            context,
+                            node.security().authenticator(),
+                            metadata,
+                            replication,
+                            machines,
+                            control,
+                            layer,
+                            listeners,
+                            requests);
             schedulePeriodicTasks(layer);
             started = true;
         } finally {
@@ -110,6 +121,10 @@ public final class Broker implements AutoCloseable {
     @Nullable
     BrokerMonitoring monitoring() {
         return monitoring;
+    }
+
+    AccessControl access() {
+        return access;
     }
 
     DiskMonitor disk() {

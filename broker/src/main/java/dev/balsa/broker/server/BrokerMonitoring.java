@@ -18,6 +18,7 @@ import dev.balsa.broker.metrics.Watchdog;
 import dev.balsa.broker.metrics.Watchdog.Component;
 import dev.balsa.broker.metrics.Watchdog.Probe;
 import dev.balsa.broker.peer.transport.EventLoops;
+import dev.balsa.broker.security.Authenticator;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.MultiRaftHost;
@@ -48,6 +49,7 @@ final class BrokerMonitoring {
 
     BrokerMonitoring(
             BrokerContext context,
+            Authenticator authenticator,
             MetadataSource metadata,
             Replication replication,
             StateMachines machines,
@@ -75,7 +77,7 @@ final class BrokerMonitoring {
         watchdog = new Watchdog(probes, context.clock());
         var _ = timer.scheduleWithFixedDelay(watchdog::poll, 0, PROBE_INTERVAL_MS, TimeUnit.MILLISECONDS);
 
-        access = new BrokerAccess(layer.api(), layer.memory());
+        access = new BrokerAccess(layer.api(), layer.memory(), authenticator);
         sources = List.of(
                 watchdog,
                 requests,

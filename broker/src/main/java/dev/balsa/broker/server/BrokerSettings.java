@@ -234,6 +234,14 @@ public final class BrokerSettings {
                         + " can read, write and delete everything; use it in a trusted network only");
             }
         }
+        if (tls != null && !security.allowsAnonymous() && !authorization().isEnabled()) {
+            warnings.add(
+                    "NO AUTHORIZATION: every client that logs in can read, write and delete everything; set authorization.enable=true");
+        }
+        if (tls == null && authorization().isEnabled()) {
+            warnings.add("NO TLS: every client is User:ANONYMOUS, and anyone who can reach " + peerListener()
+                    + " can bypass the ACLs; set ssl.certificate.location");
+        }
         if (isFaultInjectionEnabled()) {
             warnings.add("FAULT INJECTION IS ON: anyone who can reach " + listener()
                     + " can break this broker; remove fault.injection.enable in production");

@@ -1,8 +1,6 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.access.Principal;
-import dev.balsa.broker.access.ScramCredential;
-import dev.balsa.broker.access.ScramUser;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -18,15 +16,11 @@ record NodeUsers(Node node) implements UserDirectory {
     @Override
     public @Nullable Principal verify(String user, String password) throws FailureException {
         Broker broker = node.broker();
-        if (broker == null || !broker.isReady()) {
+        if (broker == null || !broker.access().isLoaded()) {
             throw Failure.of(ErrorReason.AUTHENTICATION_UNAVAILABLE, "this broker has not loaded the current users yet")
                     .toException();
         }
-        ScramUser known = broker.image().security().user(user);
-        ScramCredential credential = known == null
-                ? ScramCredential.unmatchable()
-                : known.credentials().getFirst();
-        return credential.matches(password) ? credential.principal(user) : null;
+        return broker.access().verifyPassword(user, password);
     }
 
     @Override
@@ -40,6 +34,11 @@ record NodeUsers(Node node) implements UserDirectory {
 
     @Override
     public void onLoginFailed(String user, String host, String listener, String cause) {
-        LOG.warn("Failed login of '{}' from {} on the {} listener: {}", user, host, listener, cause);
+        Broker broker = node.broker();
+        if (broker == null) {
+            LOG.warn("Failed login of '{}' from {} on the {} listener: {}", user, host, listener, cause);
+        } else {
+            broker.access().audit().loginFailed(user, host, listener, cause);
+        }
     }
 }

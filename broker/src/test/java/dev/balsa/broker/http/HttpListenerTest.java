@@ -1,10 +1,12 @@
 package dev.balsa.broker.http;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.metrics.NodeMetrics;
 import dev.balsa.broker.metrics.Samples;
 import dev.balsa.common.net.Endpoint;
@@ -18,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -143,7 +146,8 @@ class HttpListenerTest implements NodeAccess {
 
     @Override
     public BrokerConfig config() {
-        throw new UnsupportedOperationException();
+        return assertDoesNotThrow(
+                () -> new ConfigReader().overrides(Map.of("log.dir", "unused")).read());
     }
 
     @Override

@@ -1,5 +1,15 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.broker.access.Acl;
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.AclPermission;
+import dev.balsa.broker.access.PatternType;
+import dev.balsa.broker.access.Quota;
+import dev.balsa.broker.access.ResourceType;
+import dev.balsa.broker.access.ScramCredential;
+import dev.balsa.broker.access.ScramMechanism;
+import dev.balsa.broker.access.ScramUser;
+import dev.balsa.broker.access.SecurityEntry;
 import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
 import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
@@ -28,7 +38,8 @@ public final class RandomMetadataRecords {
 
     /** The records of one entry; never empty. */
     public List<MetadataRecord> next(MetadataImage image) {
-        return switch (random.nextInt(9)) {
+        return switch (random.nextInt(10)) {
+            case 9 -> List.of(security(), security());
             case 0 -> List.of(broker());
             case 1 -> List.of(new ProducerIdsAllocated(image.nextProducerId(), 1 + random.nextInt(1_000), 1));
             case 2 ->
@@ -58,6 +69,31 @@ public final class RandomMetadataRecords {
                 new MetadataRecord.MembershipChanged(goals),
                 new MetadataRecord.ReplicationFactorChanged(topic.id(), 1 + random.nextInt(7)),
                 new MetadataRecord.BrokerUnregistered(3 + random.nextInt(3)));
+    }
+
+    private MetadataRecord security() {
+        String name = "u" + random.nextInt(3);
+        byte[] bytes = {(byte) random.nextInt(), 1};
+        SecurityEntry entry = switch (random.nextInt(4)) {
+            case 0 ->
+                new ScramUser(
+                        name,
+                        List.of(new ScramCredential(
+                                ScramMechanism.values()[random.nextInt(2)], bytes, 4_096, new byte[] {2}, new byte[] {3
+                                })));
+            case 1 ->
+                new Acl(
+                        "User:" + name,
+                        "10.0.0.1",
+                        ResourceType.GROUP,
+                        "größe",
+                        PatternType.values()[random.nextInt(2)],
+                        AclOperation.READ,
+                        AclPermission.values()[random.nextInt(2)]);
+            case 2 -> new Quota("User:" + name, random.nextLong(1L << 40), random.nextLong(1L << 40));
+            default -> new SecurityEntry.Bootstrapped(name);
+        };
+        return new MetadataRecord.SecurityChanged(entry, random.nextInt(3) == 0);
     }
 
     private MetadataRecord broker() {

@@ -1,0 +1,118 @@
+package dev.balsa.broker.controller;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.access.Acl;
+import dev.balsa.broker.access.AclFilter;
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Quota;
+import dev.balsa.broker.access.Resource;
+import dev.balsa.broker.access.ScramCredential;
+import dev.balsa.broker.access.ScramMechanism;
+import dev.balsa.broker.access.ScramUser;
+import dev.balsa.broker.access.SecurityImage;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class SecurityControlTest {
+    private static final Acl ACL = Acl.allow("User:a", AclOperation.READ, Resource.topic("orders"));
+
+    private MetadataImage image = MetadataImage.EMPTY;
+
+    @Test
+    void nothingIsWrittenBelowTheFeatureLevel() throws FailureException {
+        raiseTo(FeatureLevel.SECURITY - 1);
+        assertEquals(List.of(), SecurityControl.bootstrap(image, user("admin")));
+        assertRejected(ErrorReason.UNSUPPORTED_VERSION, new SecurityRequest.CreateAcls(List.of(ACL)));
+    }
+
+    @Test
+    void aDeletedAdministratorDoesNotReturn() throws FailureException {
+        raiseTo(FeatureLevel.SECURITY);
+        apply(SecurityControl.bootstrap(image, user("admin")));
+        assertTrue(image.security().allows("User:admin", "", AclOperation.ALTER, Resource.CLUSTER));
+
+        decide(new SecurityRequest.AlterUser("admin", List.of(), EnumSet.allOf(ScramMechanism.class)));
+
+        assertEquals(List.of(), image.security().users());
+        assertEquals(List.of(), SecurityControl.bootstrap(image, user("admin")));
+    }
+
+    @Test
+    void anExistingUserDoesNotBecomeAdministrator() throws FailureException {
+        raiseTo(FeatureLevel.SECURITY);
+        ScramUser existing = user("admin");
+        decide(new SecurityRequest.AlterUser("admin", existing.credentials(), Set.of()));
+        apply(SecurityControl.bootstrap(image, user("admin")));
+        assertEquals(List.of(existing), image.security().users());
+        assertEquals(List.of(), image.security().acls());
+    }
+
+    @Test
+    void aclChangesAreAtomicAndIdempotent() throws FailureException {
+        raiseTo(FeatureLevel.SECURITY);
+        assertRejected(
+                ErrorReason.INVALID_REQUEST,
+                new SecurityRequest.CreateAcls(List.of(ACL, Acl.allow("a", AclOperation.ALL, Resource.CLUSTER))));
+        assertEquals(1, decide(new SecurityRequest.CreateAcls(List.of(ACL, ACL))));
+        assertEquals(0, decide(new SecurityRequest.CreateAcls(List.of(ACL))));
+        assertEquals(
+                0,
+                decide(new SecurityRequest.DeleteAcls(
+                        List.of(AclFilter.of(Acl.allow("User:*", AclOperation.READ, Resource.topic("*")))))));
+        assertEquals(1, decide(new SecurityRequest.DeleteAcls(List.of(AclFilter.of(ACL), AclFilter.ANY))));
+        assertEquals(SecurityImage.EMPTY, image.security());
+    }
+
+    @Test
+    void aRateFallsBackToTheDefaultOfItsDirection() throws FailureException {
+        raiseTo(FeatureLevel.SECURITY);
+        decide(new SecurityRequest.SetQuota("User:*", OptionalLong.of(2_000), OptionalLong.of(3_000)));
+        decide(new SecurityRequest.SetQuota("User:a", OptionalLong.of(4_000), OptionalLong.of(5_000)));
+        decide(new SecurityRequest.SetQuota("User:a", OptionalLong.empty(), OptionalLong.of(0)));
+        assertEquals(4_000, image.security().bytesPerSecond("User:a", Quota.Direction.PRODUCE));
+        assertEquals(3_000, image.security().bytesPerSecond("User:a", Quota.Direction.FETCH));
+        assertRejected(
+                ErrorReason.INVALID_REQUEST,
+                new SecurityRequest.SetQuota("User:a", OptionalLong.of(-1), OptionalLong.empty()));
+    }
+
+    private static ScramUser user(String name) throws FailureException {
+        return new ScramUser(name, ScramCredential.ofPassword("password", UUID::randomUUID));
+    }
+
+    private void raiseTo(int level) {
+        apply(List.of(new MetadataRecord.FeatureLevelRaised(level)));
+    }
+
+    /** Returns the number of records. */
+    private int decide(SecurityRequest request) throws FailureException {
+        List<MetadataRecord> records = SecurityControl.decide(image, request).records();
+        apply(records);
+        return records.size();
+    }
+
+    private void apply(List<MetadataRecord> records) {
+        image = new ImageBuilder(image).applyAll(records).image();
+    }
+
+    private void assertRejected(ErrorReason reason, SecurityRequest request) {
+        assertEquals(
+                reason,
+                assertThrows(FailureException.class, () -> decide(request))
+                        .failure()
+                        .reason());
+    }
+}

@@ -1,0 +1,174 @@
+package dev.balsa.broker.server;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.security.CertificateAuthority;
+import dev.balsa.client.admin.AclBinding;
+import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.net.ClientSecurity;
+import dev.balsa.common.net.GrpcChannels;
+import dev.balsa.proto.v1.MetadataServiceGrpc;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ThrowingRunnable;
+
+/** Three brokers with TLS, password logins and ACLs. Anonymous clients can connect. */
+final class AuthorizedCluster implements AutoCloseable {
+    static final List<Integer> BROKERS = List.of(1, 2, 3);
+    static final String ADMIN = "admin";
+    static final String ANONYMOUS = "";
+
+    private final LocalBrokers brokers;
+    private final String trusted;
+    private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
+    private final BalsaAdmin admin;
+
+    AuthorizedCluster(Path directory) throws IOException, ConfigException {
+        CertificateAuthority authority = CertificateAuthority.openOrCreate(directory.resolve("certificates"));
+        CertificateAuthority.Issued broker =
+                authority.issue("broker", List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(365)));
+        trusted = authority.certificateFile().toString();
+        Path password = Files.writeString(directory.resolve("password"), password(ADMIN) + "\n");
+        brokers = new LocalBrokers(directory, BROKERS.size(), BROKERS.size())
+                .option("ssl.certificate.location", broker.certificate().toString())
+                .option("ssl.key.location", broker.key().toString())
+                .option("peer.ssl.ca.location", trusted)
+                .option("authentication.methods", "password,anonymous")
+                .option("authorization.enable", "true")
+                .option("bootstrap.admin.password.file", password.toString())
+                .option("auto.create.topics.enable", "true")
+                .option("offsets.topic.num.partitions", "3")
+                .option("transaction.state.log.num.partitions", "3");
+        for (int id : BROKERS) {
+            brokers.start(id);
+        }
+        eventually(() ->
+                assertTrue(BROKERS.stream().allMatch(id -> brokers.node(id).isReady())));
+        admin = new BalsaAdmin(options(ADMIN));
+    }
+
+    static String password(String user) {
+        return "secret of " + user;
+    }
+
+    static void eventually(ThrowingRunnable assertion) {
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(60))
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(50))
+                .untilAsserted(assertion);
+    }
+
+    /** Parses a request from protobuf's text format. */
+    static <Q> Q request(MethodDescriptor<Q, ?> method, String text) {
+        var marshaller = (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
+        Message.Builder builder =
+                ((Message) Objects.requireNonNull(marshaller.getMessagePrototype())).newBuilderForType();
+        try {
+            TextFormat.merge(text, builder);
+        } catch (TextFormat.ParseException e) {
+            throw new IllegalArgumentException(method.getFullMethodName() + ": " + text, e);
+        }
+        return marshaller.getMessageClass().cast(builder.build());
+    }
+
+    BalsaAdmin admin() {
+        return admin;
+    }
+
+    LocalBrokers brokers() {
+        return brokers;
+    }
+
+    /** Creates a user, and returns once every broker knows it. */
+    void addUser(String name, List<AclBinding> acls) {
+        admin.security().setUser(name, password(name));
+        if (!acls.isEmpty()) {
+            admin.security().createAcls(acls);
+        }
+        awaitPropagation();
+    }
+
+    /** A change waits for the brokers only briefly, which may not be enough on a busy machine. */
+    void awaitPropagation() {
+        long version = BROKERS.stream()
+                .mapToLong(id -> brokers.broker(id).image().version())
+                .max()
+                .orElseThrow();
+        eventually(() -> assertTrue(
+                BROKERS.stream().allMatch(id -> brokers.broker(id).image().version() >= version)));
+    }
+
+    Map<String, Object> options(String user) {
+        return new HashMap<>(Map.of(
+                "bootstrap.servers",
+                "127.0.0.1:" + brokers.clientPort(1),
+                "security.protocol",
+                "SASL_SSL",
+                "ssl.ca.location",
+                trusted,
+                "sasl.mechanism",
+                "PLAIN",
+                "sasl.username",
+                user,
+                "sasl.password",
+                password(user)));
+    }
+
+    /** Sends one request, and ends the client's side of the call. */
+    <Q, R> RecordedCall<Q, R> call(int broker, String user, MethodDescriptor<Q, R> method, String request) {
+        RecordedCall<Q, R> call = open(broker, user, method, new Metadata());
+        call.send(request);
+        call.halfClose();
+        return call;
+    }
+
+    <Q, R> RecordedCall<Q, R> open(int broker, String user, MethodDescriptor<Q, R> method, Metadata headers) {
+        if (!user.equals(ANONYMOUS)) {
+            byte[] credentials = (user + ":" + password(user)).getBytes(StandardCharsets.UTF_8);
+            headers.put(
+                    Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+                    "Basic " + Base64.getEncoder().encodeToString(credentials));
+        }
+        ManagedChannel channel = channels.computeIfAbsent(
+                broker,
+                id -> GrpcChannels.builder(
+                                "127.0.0.1:" + brokers.clientPort(id),
+                                ClientSecurity.of(Map.of("security.protocol", "SSL", "ssl.ca.location", trusted)))
+                        .build());
+        return new RecordedCall<>(channel, method, headers);
+    }
+
+    int leader(String topic) {
+        return call(1, ADMIN, MetadataServiceGrpc.getGetMetadataMethod(), "topics: '" + topic + "'")
+                .response()
+                .getTopics(0)
+                .getPartitions(0)
+                .getLeader()
+                .getLeaderId();
+    }
+
+    @Override
+    public void close() {
+        admin.close();
+        channels.values().forEach(ManagedChannel::shutdownNow);
+        brokers.close();
+    }
+}
