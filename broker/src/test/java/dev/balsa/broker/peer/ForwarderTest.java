@@ -2,10 +2,12 @@ package dev.balsa.broker.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RedirectException;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
@@ -70,6 +72,12 @@ class ForwarderTest implements BrokerChannels {
     private CompletableFuture<?> follow(Failure failure, DeleteTopicRequest request) {
         return forwarder.followRedirect(
                 new RedirectException(failure), TopicServiceGrpc.getDeleteTopicMethod(), request, client, 1);
+    }
+
+    @Override
+    public BrokerChannels onBehalfOf(RequestContext caller) {
+        assertSame(client, caller);
+        return this;
     }
 
     @Override
