@@ -46,6 +46,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -211,7 +212,8 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         }
 
         @Override
-        public void limitOpenFiles() throws IOException {
+        public void afterStore(ReplicaLog group) throws IOException {
+            replicas.sizes().onChanged(group);
             pool.forceExcess(threads);
         }
 
@@ -490,6 +492,11 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     /** Returns null if there is no such group. Thread-safe. */
     public @Nullable PartitionLog log(GroupId group) {
         return replicas.get(group);
+    }
+
+    /** The size of this directory's logs by topic. Thread-safe. */
+    public Map<String, Long> bytesByTopic() {
+        return replicas.sizes().bytesByTopic();
     }
 
     /** Logs with known corrupt ranges. Thread-safe. */

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -183,6 +184,25 @@ class IdleFootprintTest {
 
             assertEquals(frames + 1, log.storedIndex());
         }
+    }
+
+    @Test
+    void topicSizesFollowWritesAndDrops() throws IOException {
+        StoreFixture fixture = new StoreFixture(StoreFixture.SMALL);
+        PartitionLog one = fixture.create(1);
+        PartitionLog two = fixture.create(2);
+        assertEquals(Map.of("t", 0L), fixture.store().bytesByTopic());
+        fixture.fill(one, 1, 30, 1_000);
+        fixture.fill(two, 1, 1, 100);
+        long twoBytes = two.maintenance().sizeBytes();
+        assertEquals(
+                Map.of("t", one.maintenance().sizeBytes() + twoBytes),
+                fixture.store().bytesByTopic());
+
+        fixture.store().drop(one.descriptor().group());
+        assertEquals(Map.of("t", twoBytes), fixture.store().bytesByTopic());
+        fixture.store().drop(two.descriptor().group());
+        assertEquals(Map.of(), fixture.store().bytesByTopic());
     }
 
     private static LogStoreSettings growing() {

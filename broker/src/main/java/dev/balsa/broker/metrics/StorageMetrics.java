@@ -5,9 +5,6 @@ import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.log.StoreStats;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.runtime.MultiRaftHost;
-import dev.balsa.raft.runtime.ReplicaStats;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -21,14 +18,14 @@ public final class StorageMetrics implements MetricSource {
     private record Space(long availableBytes, long sizeBytes) {}
 
     private final LogDirectories logs;
-    private final MultiRaftHost host;
+
     private final Supplier<DiskStats> disk;
     private final int maxTopics;
     private final Map<Path, Space> space = new ConcurrentHashMap<>();
 
-    public StorageMetrics(LogDirectories logs, MultiRaftHost host, Supplier<DiskStats> disk, int maxTopics) {
+    public StorageMetrics(LogDirectories logs, Supplier<DiskStats> disk, int maxTopics) {
         this.logs = logs;
-        this.host = host;
+
         this.disk = disk;
         this.maxTopics = maxTopics;
     }
@@ -49,10 +46,8 @@ public final class StorageMetrics implements MetricSource {
         samples.add(Metric.LOG_REPAIRED_RANGES, (double) stats.repairedRanges());
 
         Map<List<String>, Long> sizes = new HashMap<>();
-        for (ReplicaStats replica : host.replicaStats().values()) {
-            if (replica.log() instanceof PartitionLog log) {
-                sizes.merge(List.of(log.descriptor().topic()), log.maintenance().sizeBytes(), Long::sum);
-            }
+        for (JournaledLogStore store : logs.stores()) {
+            store.bytesByTopic().forEach((topic, bytes) -> sizes.merge(List.of(topic), bytes, Long::sum));
         }
         samples.addLargest(Metric.LOG_SIZE_BYTES, sizes, maxTopics);
     }

@@ -67,10 +67,7 @@ final class BrokerMonitoring {
         context.resources().onClose("watchdog", timer::shutdown);
 
         var storage = new StorageMetrics(
-                context.storage().logs(),
-                replication.host,
-                control.disk::stats,
-                config.get(BrokerKeys.METRICS_MAX_TOPICS));
+                context.storage().logs(), control.disk::stats, config.get(BrokerKeys.METRICS_MAX_TOPICS));
         List<Probe> probes = eventLoopProbes(context, replication.host);
         context.storage().logs().stores().forEach(store -> probes.add(diskProbe(store)));
         probes.add(new Probe(Component.DISK, "the file system", () -> disks.submit(storage::measureSpace)));

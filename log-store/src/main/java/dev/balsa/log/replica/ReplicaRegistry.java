@@ -36,6 +36,7 @@ public final class ReplicaRegistry {
     private final Map<GroupId, ReplicaLog> droppedGroups = new ConcurrentSkipListMap<>();
 
     private final Map<DirectoryName, ReplicaLog> owners = new ConcurrentHashMap<>();
+    private final TopicSizes sizes = new TopicSizes();
     private boolean areNamesDurable;
     private boolean isMarked;
 
@@ -67,7 +68,12 @@ public final class ReplicaRegistry {
         return droppedGroups.values();
     }
 
+    public TopicSizes sizes() {
+        return sizes;
+    }
+
     public void add(ReplicaLog group) {
+        sizes.onChanged(group);
         groups.put(group.descriptor().group(), group);
         owners.put(new DirectoryName(group.descriptor()), group);
     }
@@ -145,6 +151,7 @@ public final class ReplicaRegistry {
         groups.remove(group.descriptor().group());
         owners.remove(new DirectoryName(group.descriptor()), group);
         group.drop();
+        sizes.remove(group);
     }
 
     /** Deletes the files of a dropped group, whose drop record must be durable. */

@@ -70,6 +70,7 @@ public final class Scrubber {
         }
         for (int i = 0; i < LOGS_PER_FILE_CHECK && unchecked.hasNext(); i++) {
             ReplicaLog group = unchecked.next();
+            trackCorruption(group);
             if (!group.isDropped()
                     && group.pendingReset() == null
                     && group.segments().hasUnreportedMissingFile()) {
@@ -78,7 +79,7 @@ public final class Scrubber {
         }
     }
 
-    /** Adds the log to {@link #corruptLogs} if it has corrupt ranges. Only recovery and scrubbing find new ones. */
+    /** Adds the log to {@link #corruptLogs} if it has corrupt ranges.  */
     public void trackCorruption(ReplicaLog group) {
         if (isCorrupt(group)) {
             corrupt.put(group.descriptor().group(), group);

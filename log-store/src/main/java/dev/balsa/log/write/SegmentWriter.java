@@ -35,8 +35,8 @@ public final class SegmentWriter {
         /** Creates the group's directory unless it has segments. */
         void createDirectory(ReplicaLog group) throws IOException;
 
-        /** Fsyncs other groups if too many keep a file open for their unsynced bytes. */
-        void limitOpenFiles() throws IOException;
+        /** Follows each visit to a group. May fsync others, if too many keep a file open for their unsynced bytes. */
+        void afterStore(ReplicaLog group) throws IOException;
 
         /** Replaces the group's segments by an empty log that follows the prefix. */
         void resetSegments(ReplicaLog group, LogPrefix prefix) throws IOException;
@@ -179,7 +179,7 @@ public final class SegmentWriter {
         if (state.awaitsCheckpointToRetire() || needsCheckpointForDirectWrites(group)) {
             callbacks.requestCheckpoint(group);
         }
-        callbacks.limitOpenFiles();
+        callbacks.afterStore(group);
     }
 
     /**
