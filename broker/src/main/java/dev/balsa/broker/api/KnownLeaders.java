@@ -67,6 +67,11 @@ public final class KnownLeaders implements LeaderLookup {
         return leader;
     }
 
+    /** A number that grows after every change of a group's known leader, other than by its broker's death. */
+    public long version() {
+        return leaderships.version();
+    }
+
     /** Returns the leader of any Raft group, including the metadata group. */
     public LeaderAddress leader(GroupId group) {
         Leadership leadership = leaderships.leadership(group);

@@ -93,6 +93,10 @@ public final class Samples {
                         .build());
     }
 
+    void addAll(Samples other) {
+        other.points.forEach((metric, series) -> pointsOf(metric).addAll(series));
+    }
+
     void addAll(Metric metric, MetricSnapshot snapshot) {
         pointsOf(metric).addAll(snapshot.getDataPoints());
     }

@@ -10,6 +10,7 @@ import dev.balsa.broker.metrics.ClientMetrics;
 import dev.balsa.broker.metrics.ClusterMetrics;
 import dev.balsa.broker.metrics.GroupMetrics;
 import dev.balsa.broker.metrics.MetricSource;
+import dev.balsa.broker.metrics.PartitionMetrics;
 import dev.balsa.broker.metrics.RequestMetrics;
 import dev.balsa.broker.metrics.StatsSummary;
 import dev.balsa.broker.metrics.StorageMetrics;
@@ -86,9 +87,15 @@ final class BrokerMonitoring {
                         metadata,
                         replication.host,
                         replication.transport,
-                        control.leaders,
                         control.session::isAlive,
                         control.session::reachesController),
+                new PartitionMetrics(
+                        context.identity(),
+                        metadata,
+                        replication.host,
+                        replication.transport,
+                        control.leaders,
+                        control.session::isAlive),
                 new TransactionMetrics(machines.transactions, context.wallClock()),
                 new GroupMetrics(
                         machines.coordinators,

@@ -54,6 +54,7 @@ final class GroupLoop {
 
     private final AtomicLong offeredBytes = new AtomicLong();
     private final AtomicLong droppedMessages = new AtomicLong();
+    private final AtomicLong statsChanges = new AtomicLong();
     private final AtomicInteger quiescentReplicas = new AtomicInteger();
 
     private final AtomicReference<ElectionCounts> elections = new AtomicReference<>(ElectionCounts.NONE);
@@ -257,6 +258,11 @@ final class GroupLoop {
 
     Sleepers<HostedGroup> sleepers() {
         return sleepers;
+    }
+
+    /** Counts the changes of what {@link MultiRaftHost#replicaStats} returns for this loop's groups. Thread-safe. */
+    AtomicLong statsChanges() {
+        return statsChanges;
     }
 
     CatchUpThrottle throttle() {

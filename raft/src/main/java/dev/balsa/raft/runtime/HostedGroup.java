@@ -88,7 +88,7 @@ final class HostedGroup implements RaftGroup {
         this.installer = new SnapshotInstaller(this, loop.blockingIo(), delivery);
         this.snapshotReads = new SnapshotReads(this, loop.blockingIo(), loop.throttle());
         this.diskMonitor = new DiskStateMonitor(this);
-        this.monitor = new ReplicaMonitor(log, core, loop::countElections);
+        this.monitor = new ReplicaMonitor(log, core, loop::countElections, loop.statsChanges()::incrementAndGet);
         this.appliedAtStart = applied.index();
         this.listener = listener.apply(this);
     }

@@ -106,6 +106,7 @@ public final class MultiRaftHost implements RaftHost {
         if (groups.putIfAbsent(id, group) != null) {
             throw new IllegalStateException(id + " is already running on this host");
         }
+        loop.statsChanges().incrementAndGet();
         loop.execute(() -> loop.start(group));
         return group;
     }
@@ -133,6 +134,7 @@ public final class MultiRaftHost implements RaftHost {
         loopOf(id)
                 .execute(() -> group.stop(() -> {
                     groups.remove(id, group);
+                    loopOf(id).statsChanges().incrementAndGet();
                     whenStopped.run();
                 }));
     }
@@ -164,6 +166,11 @@ public final class MultiRaftHost implements RaftHost {
         if (group != null) {
             group.execute(() -> group.step(force));
         }
+    }
+
+    /** A number that grows after every change of {@link #replicaStats}. Thread-safe. */
+    public long replicaStatsVersion() {
+        return loops.stream().mapToLong(loop -> loop.statsChanges().get()).sum();
     }
 
     /** Returns a mutable copy of what each replica last published. Thread-safe; does not involve the event loops. */

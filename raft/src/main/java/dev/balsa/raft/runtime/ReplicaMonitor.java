@@ -16,12 +16,14 @@ final class ReplicaMonitor {
 
     private final RaftCore core;
     private final Consumer<ElectionCounts> elections;
+    private final Runnable onPublished;
     private long requiredIndex;
     private long nextRequiredIndex;
     private long periodStartTick;
     private volatile ReplicaStats stats;
 
-    ReplicaMonitor(GroupLog log, RaftCore core, Consumer<ElectionCounts> elections) {
+    ReplicaMonitor(GroupLog log, RaftCore core, Consumer<ElectionCounts> elections, Runnable onPublished) {
+        this.onPublished = onPublished;
         this.core = core;
         this.elections = elections;
         stats = new ReplicaStats(log, Role.FOLLOWER, false, 0, 0);
@@ -43,11 +45,11 @@ final class ReplicaMonitor {
         }
         // Followers have had no time to respond to a new leader.
         int voters = isLeader ? status.configuration().voters().size() : 0;
-        stats = new ReplicaStats(stats.log(), status.role(), status.leader() != null, voters, voters);
+        publish(new ReplicaStats(stats.log(), status.role(), status.leader() != null, voters, voters));
     }
 
     void onHalted() {
-        stats = new ReplicaStats(stats.log(), Role.HALTED, false, 0, 0);
+        publish(new ReplicaStats(stats.log(), Role.HALTED, false, 0, 0));
     }
 
     /** Call after the core has processed a tick. */
@@ -64,7 +66,12 @@ final class ReplicaMonitor {
         int voters = core.voterCount();
         int inSync = core.inSyncVoters(requiredIndex);
         if (voters != last.voters() || inSync != last.inSyncVoters()) {
-            stats = new ReplicaStats(last.log(), Role.LEADER, true, voters, inSync);
+            publish(new ReplicaStats(last.log(), Role.LEADER, true, voters, inSync));
         }
+    }
+
+    private void publish(ReplicaStats changed) {
+        stats = changed;
+        onPublished.run();
     }
 }

@@ -21,6 +21,7 @@ public final class LeadershipTable {
     private final Map<GroupId, Leadership> byGroup = new ConcurrentHashMap<>();
     private final List<Consumer<GroupId>> listeners = new CopyOnWriteArrayList<>();
     private final AtomicLong rejected = new AtomicLong();
+    private final AtomicLong version = new AtomicLong();
 
     /** @param maxGroups claims for further groups are rejected, so that a peer cannot exhaust memory */
     public LeadershipTable(int selfId, int maxGroups) {
@@ -46,6 +47,7 @@ public final class LeadershipTable {
             return changed[0] || known == null ? observed : known;
         });
         if (changed[0]) {
+            version.incrementAndGet();
             listeners.forEach(listener -> listener.accept(group));
         }
         return changed[0];
@@ -54,6 +56,11 @@ public final class LeadershipTable {
     /** Returns the group's last known leadership, or null. */
     public @Nullable Leadership leadership(GroupId group) {
         return byGroup.get(group);
+    }
+
+    /** A number that grows after every observed change. */
+    public long version() {
+        return version.get();
     }
 
     /** Removes a deleted group. */
