@@ -31,6 +31,9 @@ public final class Prober implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Prober.class);
     private static final int INTERVAL_MS = 250;
+    /** Applies while a request would repeat the last one. Half the time after which a peer counts as silent. */
+    private static final int UNCHANGED_INTERVAL_MS = 750;
+
     private static final int TIMEOUT_MS = 5_000;
     private static final int CONNECTED_TIMEOUT_MS = 30_000;
     private static final int FIRST_LOG_MS = 2_000;
@@ -43,6 +46,10 @@ public final class Prober implements AutoCloseable {
         @Nullable
         Object call;
 
+        /** The last short request that the peer has answered on this channel. */
+        @Nullable
+        NodeState answered;
+
         String endpoint = "";
         String problem = "";
         int failures;
@@ -52,6 +59,7 @@ public final class Prober implements AutoCloseable {
 
         void disconnect() {
             call = null;
+            answered = null;
             if (channel != null) {
                 channel.shutdownNow();
                 channel = null;
@@ -140,6 +148,7 @@ public final class Prober implements AutoCloseable {
 
     void probeNow(int nodeId) {
         peer(nodeId).dueMs = nowMs;
+        peer(nodeId).answered = null;
     }
 
     private Peer peer(int nodeId) {
@@ -163,8 +172,12 @@ public final class Prober implements AutoCloseable {
             peer.endpoint = endpoints.get(Math.floorMod(peer.failures, endpoints.size()));
             peer.channel = channels.apply(peer.endpoint);
         }
-        Object call = new Object();
         NodeState request = discovery.request(id);
+        if (brokerRunning && request.equals(peer.answered) && nowMs - peer.sentMs < UNCHANGED_INTERVAL_MS) {
+            peer.dueMs = nowMs + INTERVAL_MS;
+            return;
+        }
+        Object call = new Object();
         peer.call = call;
         peer.sentMs = nowMs;
         peer.dueMs = nowMs + INTERVAL_MS;
@@ -212,6 +225,9 @@ public final class Prober implements AutoCloseable {
             reconnects.merge(id, 1, Integer::sum);
         }
         peer.problem = "";
+        if (!request.getComplete()) {
+            peer.answered = request;
+        }
         try {
             discovery.onResponse(request, response);
         } catch (IOException e) {
