@@ -50,14 +50,16 @@ public final class Density {
     }
 
     private void measure(String name, Topics topics, Report report) throws IOException {
-        try (WorkDirectory work = WorkDirectory.temporary("balsa-density");
-                Subject subject = subject(name, work.path().resolve("brokers"))) {
+        WorkDirectory work = WorkDirectory.temporary("balsa-density");
+        System.err.println(name + ": the data and logs are in " + work.path() + ", and stay there if the run fails");
+        try (Subject subject = subject(name, work.path().resolve("brokers"))) {
             if (isSurvival && subject instanceof BalsaSubject balsa) {
                 new SurvivalRun(balsa, topics, report).run();
             } else {
                 new IdleRun(subject, topics, report).run();
             }
         }
+        work.close();
     }
 
     private static Subject subject(String name, Path directory) throws IOException {

@@ -102,8 +102,12 @@ final class IdleRun {
                 throw new IllegalStateException("some partitions accept no writes a minute after the kill");
             }
             return elapsedNanos > MIN_OBSERVATION_NANOS
-                    && allAcknowledgedSince(System.nanoTime() - 2 * WRITE_INTERVAL_NANOS);
+                    && allAcknowledgedSince(killedNanos + MIN_OBSERVATION_NANOS / 2);
         });
+        long endNanos = System.nanoTime();
+        for (int i = 0; i < acknowledgedNanos.length(); i++) {
+            longestGapNanos.accumulateAndGet(endNanos - acknowledgedNanos.get(i), Math::max);
+        }
         report.add("Longest gap after kill -9, one topic written every 500 ms, ms", longestGapNanos.get() / 1e6);
         report.add("Failed writes", (double) failures.get());
     }
