@@ -105,8 +105,10 @@ public final class Authenticator {
         if (tls != null
                 && accepts(AuthenticationMethod.CERTIFICATE)
                 && !client.chain().isEmpty()) {
+            // Named apart, so that wrong passwords for a user do not throttle its certificate.
+            String name = "certificate:" + CommonName.of(client.chain().getFirst());
             // On the caller's thread, like the handshake that this completes.
-            return attempt(client, CommonName.of(client.chain().getFirst()), Runnable::run, () -> verify(tls, client));
+            return attempt(client, name, Runnable::run, () -> verify(tls, client));
         }
         return accepts(AuthenticationMethod.ANONYMOUS)
                 ? CompletableFuture.completedFuture(Login.of(Principal.ANONYMOUS))

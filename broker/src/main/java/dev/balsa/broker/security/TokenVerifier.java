@@ -80,15 +80,12 @@ final class TokenVerifier {
 
     Token verify(String token) throws FailureException {
         try {
-            JWTClaimsSet claims = processor.process(SignedJWT.parse(token), null);
+            JWTClaimsSet claims = processor.process(parse(token), null);
             Date expiry = claims.getExpirationTime();
             if (expiry == null || !(claims.getClaim(settings.principalClaim()) instanceof String user)) {
                 throw invalid("it needs the claims exp and " + settings.principalClaim());
             }
             return new Token(user, expiry.toInstant().plus(CLOCK_SKEW).toEpochMilli());
-        } catch (ParseException e) {
-            // The parser's message may quote the token.
-            throw invalid("it is not a signed JWT");
         } catch (ExpiredJWTException e) {
             throw Failure.of(ErrorReason.CREDENTIALS_EXPIRED, "the token has expired; obtain a new one")
                     .toException();
@@ -103,6 +100,15 @@ final class TokenVerifier {
                     .toException();
         } catch (BadJOSEException | JOSEException e) {
             throw invalid(Printable.of(String.valueOf(e.getMessage())));
+        }
+    }
+
+    private static SignedJWT parse(String token) throws FailureException {
+        try {
+            return SignedJWT.parse(token);
+        } catch (ParseException | RuntimeException e) {
+            // Any failure counts toward the login limit. The parser's message may quote the token.
+            throw invalid("it is not a signed JWT");
         }
     }
 

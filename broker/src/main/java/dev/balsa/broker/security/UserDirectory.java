@@ -34,6 +34,6 @@ public interface UserDirectory {
     /** False once the user of a password login has been deleted or has a new password. Never blocks. */
     boolean isCurrent(Principal principal);
 
-    /** @param user the claimed name, or a fingerprint of a token; may be empty */
+    /** @param user the claimed name, a certificate's name or a token's fingerprint; may be empty */
     void onLoginFailed(String user, String host, String listener, String cause);
 }

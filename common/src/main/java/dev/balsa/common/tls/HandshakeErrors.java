@@ -9,12 +9,17 @@ import java.security.cert.CertificateNotYetValidException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Tells TLS failures that a retry cannot fix from lost connections, which gRPC reports with the same status. */
 public final class HandshakeErrors {
     private static final int MAX_DEPTH = 12;
+
+    /** The alerts of RFC 8446 that stem from configuration. Others report a shutdown, overload or corruption. */
+    private static final Pattern PERMANENT_ALERT = Pattern.compile(
+            "alert.*(certificate|unknown_ca|handshake_failure|protocol_version|insufficient_security|application_protocol)");
 
     private HandshakeErrors() {}
 
@@ -29,8 +34,8 @@ public final class HandshakeErrors {
         }
         for (Throwable cause : causes(error)) {
             String message = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
-            // An internal error may be a passing lack of resources.
-            if (cause instanceof SSLException && message.contains("alert") && !message.contains("internal_error")) {
+            if (cause instanceof SSLException
+                    && PERMANENT_ALERT.matcher(message).find()) {
                 return "the broker rejected the TLS handshake: " + cause.getMessage();
             }
         }
