@@ -11,7 +11,7 @@ public record BrokerCapacity(int maxReplicas, int maxPartitions) {
     public static final BrokerCapacity UNLIMITED = new BrokerCapacity(Integer.MAX_VALUE, Integer.MAX_VALUE);
 
     /** The heap budget of an idle replica. {@code bench/density --survival} reports the actual size. */
-    public static final int HEAP_BYTES_PER_REPLICA = 8 << 10;
+    public static final int HEAP_BYTES_PER_REPLICA = 10 << 10;
 
     /** Heap per partition in the metadata image, its copies during a change and the leadership table. */
     private static final int HEAP_BYTES_PER_PARTITION = 1 << 10;
