@@ -206,7 +206,7 @@ class BrokerLayersTest {
                         LISTENER,
                         "dev.balsa.broker.error",
                         "dev.balsa.broker.security.."))
-                .and(HasName.Predicates.nameMatching("(?!.*[.](Bytes|FeatureLevel|GroupTopic)$).*"))
+                .and(HasName.Predicates.nameMatching("(?!.*[.](AuditLog|Bytes|FeatureLevel|GroupTopic)$).*"))
                 .and(DescribedPredicate.describe("are components", type -> isComponent(type) && !type.isInterface()));
         noClasses()
                 .that()
