@@ -31,6 +31,7 @@ class Program:
         self.name = name
         self.lines = []
         self.errors = []
+        self.parsed = []
         self.process = subprocess.Popen(
             [str(part) for part in command],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, encoding="utf-8", errors="replace")
@@ -57,7 +58,8 @@ class Program:
 
     def events(self):
         """The lines that are JSON objects."""
-        return [json.loads(line) for line in list(self.lines) if line.startswith("{")]
+        self.parsed += [json.loads(line) if line.startswith("{") else None for line in self.lines[len(self.parsed):]]
+        return [event for event in self.parsed if event]
 
     def until(self, what, condition):
         deadline = time.monotonic() + TIMEOUT_SECONDS
