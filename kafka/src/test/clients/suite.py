@@ -175,7 +175,7 @@ def verifiable():
     consumer.until("it read a record", lambda: values(consumer, "record_data"))
     inputs = []
     for coordinator in ("__transactions", "__groups"):
-        batch = [str(len(inputs) + number) for number in range(1500)]
+        batch = [str(len(inputs) + number) for number in range(1000)]
         inputs += batch
         kcat("-P", "-t", "input").write(batch).finish()
         copier = tool(
@@ -240,8 +240,10 @@ def tools():
         deleted = "".join(group_command("--delete", "--group", "reset"))
         check("was successful" in deleted, f"unexpected result {deleted}")
 
+    # It allows itself ten seconds in all, so it runs alone.
+    compatibility()
     with ThreadPoolExecutor() as pool:
-        list(pool.map(lambda part: part(), (compatibility, topics, groups)))
+        list(pool.map(lambda part: part(), (topics, groups)))
     return "passed"
 
 

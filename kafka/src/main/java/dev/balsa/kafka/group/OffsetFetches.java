@@ -33,7 +33,7 @@ final class OffsetFetches {
     static CompletableFuture<OffsetFetchResponseData> fetch(KafkaRequest request, OffsetFetchRequestData body) {
         boolean isBatched = request.version() >= BATCHED_VERSION;
         return Parts.each(
-                        isBatched ? body.groups() : List.of(batched(body)),
+                        isBatched ? firstOfEachGroup(body.groups()) : List.of(batched(body)),
                         group -> fetch(request, group, body.requireStable()),
                         (group, failure) -> failed(request, group, failure))
                 .thenApply(groups ->
@@ -49,6 +49,13 @@ final class OffsetFetches {
                 .offsets()
                 .fetch(request, group.groupId(), partitions, requireStable)
                 .thenApply(fetched -> response(group, asksForNone ? List.of() : fetched));
+    }
+
+    /** Repeating a group would otherwise multiply the size of the response. */
+    private static List<OffsetFetchRequestGroup> firstOfEachGroup(List<OffsetFetchRequestGroup> groups) {
+        Map<String, OffsetFetchRequestGroup> first = new LinkedHashMap<>();
+        groups.forEach(group -> first.putIfAbsent(group.groupId(), group));
+        return List.copyOf(first.values());
     }
 
     private static List<PartitionId> partitions(OffsetFetchRequestGroup group) {
