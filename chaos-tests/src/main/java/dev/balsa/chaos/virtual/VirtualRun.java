@@ -1,5 +1,7 @@
 package dev.balsa.chaos.virtual;
 
+import dev.balsa.broker.access.SecurityImage;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.HistoryChecker;
 import dev.balsa.chaos.history.HistoryEvent;
@@ -25,7 +27,9 @@ import dev.balsa.simulation.engine.Trace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -255,7 +259,8 @@ public final class VirtualRun {
             awaitQuiescence();
             workload.startIdle();
         } else {
-            workload.start();
+            // Not in the three-broker runs, whose seeds the mutants are tuned to.
+            workload.start(machines.size() > REPLICAS && membership == null);
         }
         if (membership != null) {
             membership.start();
@@ -328,6 +333,7 @@ public final class VirtualRun {
         if (!PlanGenerator.kindsOf(plan).contains(FaultKind.RESTORE_WITHOUT_WITNESS)) {
             machines.forEach(VirtualMachine::checkQuarantine);
         }
+        checkSecurityImages();
         phase(Phase.END);
         classicOracle.verify();
     }
@@ -340,6 +346,21 @@ public final class VirtualRun {
                                 .mapToInt(VirtualMachine::quiescentReplicas)
                                 .sum()
                         == IDLE_PARTITIONS * REPLICAS);
+    }
+
+    /** Only the controller's image is read through the API, but every broker enforces its own. */
+    private void checkSecurityImages() {
+        Map<Long, SecurityImage> byVersion = new HashMap<>();
+        for (VirtualMachine machine : machines) {
+            MetadataImage image = machine.image();
+            SecurityImage other = byVersion.putIfAbsent(image.version(), image.security());
+            if (other != null && !other.equals(image.security())) {
+                throw new InvariantViolation(
+                        "security",
+                        "At index " + image.version() + ", broker " + machine.id() + " has " + image.security()
+                                + " and another has " + other);
+            }
+        }
     }
 
     private void awaitHealthy() {

@@ -2,6 +2,7 @@ package dev.balsa.chaos.virtual;
 
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.workload.AccessChurn;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.CommittedReader;
 import dev.balsa.chaos.workload.CompactionLoad;
@@ -47,7 +48,8 @@ final class VirtualWorkload {
         this.context = context;
     }
 
-    void start() {
+    /** @param changesAccess whether a client also changes users, ACLs and quotas */
+    void start(boolean changesAccess) {
         WorkloadContext shared = context.workload();
         Pace steady = new Pace(1, 60, context.slowdown());
         for (AckLevel acks : List.of(AckLevel.ALL, AckLevel.ALL, AckLevel.LEADER, AckLevel.NONE)) {
@@ -62,6 +64,11 @@ final class VirtualWorkload {
         add(MEMBERS, "raw-group", member, process -> new RawMember(process, shared, shared.group(), SESSION_MS));
         Pace churn = new Pace(20, 150, Math.ceilDiv(context.slowdown(), 2));
         add(1, "churn", churn, process -> new TopicChurn(process, shared));
+        add(
+                changesAccess ? 1 : 0,
+                "churn",
+                new Pace(50, 400, churn.slowdown()),
+                process -> new AccessChurn(process, shared));
         clients.forEach(this::start);
     }
 
