@@ -78,8 +78,8 @@ public final class SecurityOptions {
                     List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"),
                     "OAUTHBEARER sends a token; all others send the user name and password inside TLS"),
             label(JAAS_CONFIG, "Kafka's login module line, of which only username and password are used"),
-            label(USERNAME, "user name"),
-            label(PASSWORD, "password"),
+            label(USERNAME, "user to log in as, with security.protocol=SASL_SSL"),
+            label(PASSWORD, "password of sasl.username"),
             label(PASSWORD_FILE, "file with the password; changes are picked up within a second"),
             label(TOKEN_FILE, "file with a JSON Web Token; changes are picked up within a second"),
             label(TOKEN_ENDPOINT_URL, "Kafka's name for the token file, as a file: URL"));

@@ -62,6 +62,7 @@ class OptionTableTest {
             case "a non-empty string" -> List.of(" ");
             case "a comma-separated list" -> List.of("", " , ");
             case "true or false" -> List.of("yes", "1", "");
+            case "https, or empty" -> List.of("neither");
             case "a class name, class or instance" -> List.of("no.such.Class", "java.lang.String", 7);
             default -> List.of("neither", "");
         };
