@@ -54,6 +54,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
@@ -307,6 +308,12 @@ public final class PartitionReplica implements TransactionParticipant {
 
     /** An inner class, so that only the Raft host can invoke these callbacks. */
     private final class Listener implements GroupListener {
+        /**
+         * Exceeds the poll intervals of reassignment, retention and pinning. They are settled only after a tick in which
+         * all of them were due, which more frequent ticks can put off forever.
+         */
+        private static final long SETTLE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_100);
+
         @Override
         public void onRoleChanged(RaftStatus status) {
             boolean wasLeader = leadership.isLeader();
@@ -415,12 +422,13 @@ public final class PartitionReplica implements TransactionParticipant {
 
         @Override
         public OptionalLong sleepNanos(long nowNanos) {
-            boolean isSettled =
-                    produces.isIdle() && reassignment.isSettled() && retention.isSettled() && pin.isSettled();
-            OptionalLong nanos = isSettled ? reads.sleepNanos(nowNanos) : OptionalLong.empty();
-            return nanos.isEmpty()
-                    ? nanos
-                    : OptionalLong.of(Math.min(nanos.getAsLong(), retention.sleepNanos(nowNanos)));
+            OptionalLong readNanos = produces.isIdle() ? reads.sleepNanos(nowNanos) : OptionalLong.empty();
+            if (readNanos.isEmpty()) {
+                return readNanos;
+            }
+            boolean isSettled = reassignment.isSettled() && retention.isSettled() && pin.isSettled();
+            long pollNanos = Math.min(retention.sleepNanos(nowNanos), isSettled ? Long.MAX_VALUE : SETTLE_NANOS);
+            return OptionalLong.of(Math.min(readNanos.getAsLong(), pollNanos));
         }
 
         @Override

@@ -2,6 +2,7 @@ package dev.balsa.broker.partition;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
@@ -47,6 +48,18 @@ class LogRetentionTest {
         return fixture.group.entries().stream()
                 .filter(entry -> entry.kind() == EntryKind.ROLL || entry.kind() == EntryKind.LOG_START)
                 .toList();
+    }
+
+    @Test
+    void pollsThatAreOutOfStepSettleAfterOneSleep() {
+        tickAfterMs(1_000);
+        tickAfterMs(600);
+        long sleepNanos = fixture.group.sleepNanos(fixture.clock).orElseThrow();
+        assertNotEquals(Long.MAX_VALUE, sleepNanos, "the pin has skipped its poll");
+
+        tickAfterMs(sleepNanos / 1_000_000);
+
+        assertEquals(Long.MAX_VALUE, fixture.group.sleepNanos(fixture.clock).orElseThrow());
     }
 
     // ---- control entries ----

@@ -329,6 +329,20 @@ class ReadTest {
         fixture.group.run();
     }
 
+    @Test
+    void longPollDoesNotKeepAnIdlePartitionTicking() {
+        fixture.group.leadReady(1);
+        fixture.group.tick(fixture.clock);
+        fixture.replica.awaitCommit(waiter(1, new ArrayList<>()), 0, Isolation.READ_UNCOMMITTED);
+        fixture.group.run();
+        fixture.clock.advanceMs(50);
+        fixture.group.tick(fixture.clock);
+
+        long sleepMs = fixture.group.sleepNanos(fixture.clock).orElse(0) / 1_000_000;
+
+        assertTrue(sleepMs >= 1_000 && sleepMs < 5_000, () -> "sleeps " + sleepMs + " ms");
+    }
+
     private CommitWaiter waiter(long minBytes, List<String> events) {
         return new CommitWaiter(minBytes, fixture.clock.inMs(5_000), new CommitWaiter.Listener() {
             @Override

@@ -166,6 +166,10 @@ public final class FakeGroup implements RaftGroup {
         run();
     }
 
+    public OptionalLong sleepNanos(ManualClock clock) {
+        return listener.sleepNanos(clock.nanos());
+    }
+
     /** Simulates a quorum acknowledging the heartbeat round of the current tick. */
     public void acknowledgeHeartbeat() {
         quorumTick = tick;
