@@ -26,9 +26,9 @@ final class DiskStateMonitor {
         this.group = group;
     }
 
-    /** Whether no leadership transfer has to be retried. */
+    /** Whether polling can pause. A stale congestion would reject the next write, and a transfer may need a retry. */
     boolean isIdle() {
-        return !(disk.shouldNotLead() && group.isLeader());
+        return disk.capacity() != DiskState.Capacity.CONGESTED && !(disk.shouldNotLead() && group.isLeader());
     }
 
     void poll() {

@@ -344,6 +344,21 @@ class QuiescenceTest {
                 "the leader knows", 1_000, () -> peer(leader, broker(2)).mayLead());
     }
 
+    @Test
+    void pastCongestionDoesNotRejectTheFirstWrite() {
+        Broker leader = start(17, 1_000);
+        leader.store.log(GROUP).setDiskState(new DiskState(DiskState.Capacity.CONGESTED, false, false));
+        leader.running().wakeListeners();
+        cluster.run(300);
+        leader.store.log(GROUP).setDiskState(DiskState.HEALTHY);
+        cluster.run(600);
+
+        cluster.propose(leader, GROUP, 1, "a");
+
+        cluster.runUntil(
+                "the write commits", 4, () -> leader.listener(GROUP).texts().equals(List.of("a")));
+    }
+
     /** The other groups keep both sessions alive, so only the pending withdrawals tell the leader that it is deposed. */
     @Test
     void deposedLeaderLosesItsLeaseWhileItsPingsAreAnswered() {
