@@ -11,8 +11,9 @@ import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 
-/** Rejects new partitions that a node has no room for. It would run out of memory, and again after every restart. */
+/** Rejects new partitions and replicas that a node has no room for. It would run out of memory, and again after every restart. */
 final class CapacityCheck {
     private CapacityCheck() {}
 
@@ -29,23 +30,56 @@ final class CapacityCheck {
         for (int id : image.brokers().keySet()) {
             BrokerCapacity capacity = live.capacity(id);
             if (partitions > capacity.maxPartitions()) {
-                throw failure("the cluster would have " + partitions + " partitions, but the heap of node " + id
-                        + " holds the metadata of " + capacity.maxPartitions()
-                        + "; delete topics, request fewer partitions or raise its heap (-Xmx in BALSA_JAVA_OPTS)");
+                throw failure(
+                        ErrorReason.INVALID_PARTITIONS,
+                        "the cluster would have " + partitions + " partitions, but the heap of node " + id
+                                + " holds the metadata of " + capacity.maxPartitions()
+                                + "; delete topics, request fewer partitions or raise its heap (-Xmx in BALSA_JAVA_OPTS)");
             }
             // A broker has at most one replica per partition, which spares most clusters the count.
             if (added.containsKey(id) && partitions > capacity.maxReplicas()) {
-                requireReplicas(id, replicasOn(image, id) + added.get(id), capacity);
+                requireReplicas(ErrorReason.INVALID_PARTITIONS, id, replicasOn(image, id) + added.get(id), capacity);
             }
         }
     }
 
-    private static void requireReplicas(int brokerId, int replicas, BrokerCapacity capacity) throws FailureException {
+    /** Checks a reassignment that gives the broker another replica. */
+    static void requireOneMore(MetadataImage image, int brokerId, LiveBrokers live) throws FailureException {
+        BrokerCapacity capacity = live.capacity(brokerId);
+        if (image.partitions().size() > capacity.maxReplicas()) {
+            requireReplicas(ErrorReason.INVALID_REQUEST, brokerId, replicasOn(image, brokerId) + 1, capacity);
+        }
+    }
+
+    /**
+     * Checks that every broker has room for an equal share of the replicas, which {@link MovePlanner} aims for.
+     *
+     * @param image includes the new goal
+     */
+    static void requireEqualShares(MetadataImage image, LiveBrokers live) throws FailureException {
+        Map<UUID, Integer> resizing = image.membership().resizing();
+        int replicas = 0;
+        for (PartitionAssignment assignment : image.partitions().values()) {
+            List<Integer> target = assignment.partition().target();
+            int factor = target.isEmpty() ? assignment.partition().replicas().size() : target.size();
+            replicas += resizing.getOrDefault(assignment.topicId(), factor);
+        }
+        List<Integer> hosts = MovePlanner.hosts(image);
+        for (int id : hosts) {
+            requireReplicas(ErrorReason.INVALID_REQUEST, id, Math.ceilDiv(replicas, hosts.size()), live.capacity(id));
+        }
+    }
+
+    private static void requireReplicas(ErrorReason reason, int brokerId, int replicas, BrokerCapacity capacity)
+            throws FailureException {
         if (replicas > capacity.maxReplicas()) {
-            throw failure("broker " + brokerId + " would host " + replicas + " replicas, but its heap and journal hold "
-                    + capacity.maxReplicas() + "; delete topics, request fewer partitions, add brokers, or raise its"
-                    + " heap (-Xmx in BALSA_JAVA_OPTS, " + 2 * BrokerCapacity.HEAP_BYTES_PER_REPLICA / 1024
-                    + " KiB per replica) and, if it was lowered, journal.files");
+            throw failure(
+                    reason,
+                    "broker " + brokerId + " would host " + replicas + " replicas, but its heap and journal hold "
+                            + capacity.maxReplicas()
+                            + "; delete topics, request fewer replicas, add brokers, or raise its"
+                            + " heap (-Xmx in BALSA_JAVA_OPTS, " + 2 * BrokerCapacity.HEAP_BYTES_PER_REPLICA / 1024
+                            + " KiB per replica) and, if it was lowered, journal.files");
         }
     }
 
@@ -62,7 +96,7 @@ final class CapacityCheck {
         return count;
     }
 
-    private static FailureException failure(String message) {
-        return Failure.of(ErrorReason.INVALID_PARTITIONS, message).toException();
+    private static FailureException failure(ErrorReason reason, String message) {
+        return Failure.of(reason, message).toException();
     }
 }

@@ -79,14 +79,31 @@ final class MembershipControl {
         if (!changed.equals(goals)) {
             records.add(new MetadataRecord.MembershipChanged(changed));
         }
+        MetadataImage after = new ImageBuilder(image).applyAll(records).image();
+        if (addsReplicas(command.request())) {
+            CapacityCheck.requireEqualShares(after, live);
+        }
         return new Decision(
                 command.validateOnly() ? List.of() : records,
                 new CommandResult.MembershipChanged(
-                        new ImageBuilder(image).applyAll(records).image(),
+                        after,
                         changed.controllersOr(initialControllers).stream()
                                 .sorted()
                                 .toList(),
                         image.brokers().keySet().stream().filter(live::isAlive).collect(Collectors.toSet())));
+    }
+
+    /** Whether a valid request gives brokers more replicas. One that repeats a goal adds none. */
+    private boolean addsReplicas(MembershipRequest request) throws FailureException {
+        return switch (request) {
+            case MembershipRequest.Decommission leaving ->
+                !goals.isDecommissioning(leaving.brokerId()) && MoveScheduler.holdsReplicas(image, leaving.brokerId());
+            case MembershipRequest.Rebalance _ -> !goals.rebalancing();
+            case MembershipRequest.ChangeReplicationFactor resize ->
+                resize.replicationFactor()
+                        > CommandEvaluator.requireTopic(image, resize.topic()).replicationFactor();
+            default -> false;
+        };
     }
 
     private ClusterMembership drain(int id, boolean force) throws FailureException {

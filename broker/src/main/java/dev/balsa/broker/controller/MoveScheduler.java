@@ -107,7 +107,7 @@ final class MoveScheduler {
                 && current.stream().filter(live::isAlive).count() > current.size() / 2;
     }
 
-    private static boolean holdsReplicas(MetadataImage image, int brokerId) {
+    static boolean holdsReplicas(MetadataImage image, int brokerId) {
         return image.partitions().values().stream()
                 .flatMap(one -> image.placedReplicas(one.partition()).stream())
                 .anyMatch(replica -> replica.brokerId() == brokerId);

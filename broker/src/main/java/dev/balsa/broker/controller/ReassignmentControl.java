@@ -97,6 +97,9 @@ final class ReassignmentControl {
                         ErrorReason.TOO_FEW_BROKERS,
                         "broker " + id + " is not alive and cannot take a replica; start it first");
             }
+            if (!partition.brokers().contains(id) && !partition.currentBrokers().contains(id)) {
+                CapacityCheck.requireOneMore(image, id, live);
+            }
         }
     }
 

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.ClusterMembership;
@@ -24,6 +25,7 @@ import java.util.Collections;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
@@ -32,6 +34,7 @@ import java.util.UUID;
 import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -43,8 +46,20 @@ class MembershipControlTest {
     private final Set<Integer> alive = new TreeSet<>();
     private final Set<Integer> metadataMembers = new TreeSet<>(Set.of(1, 2, 3));
     private final Random ids = new Random(1);
-    private final CommandEvaluator evaluator = new CommandEvaluator(
-            ControllerSettings.DEFAULT, alive::contains, () -> new UUID(ids.nextLong(), 1), List.of(1, 2, 3));
+    private BrokerCapacity capacity = BrokerCapacity.UNLIMITED;
+    private final LiveBrokers live = new LiveBrokers() {
+        @Override
+        public boolean isAlive(int brokerId) {
+            return alive.contains(brokerId);
+        }
+
+        @Override
+        public BrokerCapacity capacity(int brokerId) {
+            return capacity;
+        }
+    };
+    private final CommandEvaluator evaluator =
+            new CommandEvaluator(ControllerSettings.DEFAULT, live, () -> new UUID(ids.nextLong(), 1), List.of(1, 2, 3));
     private MetadataImage image = MetadataImage.EMPTY;
 
     private CommandResult execute(ControllerCommand command) throws FailureException {
@@ -384,5 +399,34 @@ class MembershipControlTest {
                 new MembershipRequest.Drain(1, true),
                 ErrorReason.UNSUPPORTED_VERSION,
                 "balsa cluster features --upgrade");
+    }
+
+    @Test
+    void rejectsMovesThatABrokerHasNoRoomFor() throws FailureException {
+        addBrokers("", "", "", "");
+        create("t", 12, 2);
+        List<Integer> hosts =
+                Objects.requireNonNull(image.topic("t")).partitions().getFirst().brokers();
+        int other = alive.stream().filter(id -> !hosts.contains(id)).findFirst().orElseThrow();
+        ControllerCommand move = new ControllerCommand.ReassignPartition("t", 0, List.of(other), true);
+        capacity = new BrokerCapacity(6, 100);
+
+        assertNoRoom(7, () -> execute(move));
+        assertNoRoom(8, () -> request(new MembershipRequest.Decommission(4, KEEP)));
+        assertNoRoom(9, () -> request(new MembershipRequest.ChangeReplicationFactor("t", 3, KEEP)));
+
+        capacity = new BrokerCapacity(2, 100);
+        assertNoRoom(6, () -> request(new MembershipRequest.Rebalance(KEEP)));
+        execute(new ControllerCommand.ReassignPartition("t", 0, hosts.reversed(), true));
+        dryRun(new MembershipRequest.ChangeReplicationFactor("t", 1, KEEP));
+
+        capacity = new BrokerCapacity(8, 100);
+        execute(move);
+        request(new MembershipRequest.Decommission(4, KEEP));
+    }
+
+    private static void assertNoRoom(int replicas, Executable request) {
+        String message = assertThrows(FailureException.class, request).failure().message();
+        assertTrue(message.contains("would host " + replicas + " replicas"), message);
     }
 }
