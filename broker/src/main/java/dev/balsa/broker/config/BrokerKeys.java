@@ -288,7 +288,7 @@ public final class BrokerKeys {
             "metrics.anonymous.enable",
             ConfigType.flag(),
             "false",
-            "Serves /metrics without credentials although authorization is enabled. Otherwise a scrape needs DESCRIBE on the cluster. Metrics name topics and groups.");
+            "Serves /metrics without credentials although clients need them. Otherwise a scrape must log in and, with authorization, needs DESCRIBE on the cluster. Metrics name topics and groups.");
 
     public static final ConfigKey<String> BOOTSTRAP_ADMIN_USER = new ConfigKey<>(
             "bootstrap.admin.user",

@@ -2,8 +2,10 @@ package dev.balsa.broker.http;
 
 import dev.balsa.broker.access.AclOperation;
 import dev.balsa.broker.access.Resource;
+import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.TlsKeys;
 import dev.balsa.broker.error.FailureException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -14,7 +16,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Requires DESCRIBE on the cluster for a scrape, since metrics name topics and groups. */
+/** Requires a login and DESCRIBE on the cluster for a scrape, since metrics name topics and groups. */
 final class MetricsGuard extends Handler.Wrapper {
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
@@ -33,7 +35,9 @@ final class MetricsGuard extends Handler.Wrapper {
             return false;
         }
         BrokerConfig config = node.config();
-        if (!config.get(BrokerKeys.AUTHORIZATION_ENABLE) || config.get(BrokerKeys.METRICS_ANONYMOUS_ENABLE)) {
+        boolean admitsEveryClient = !config.get(BrokerKeys.AUTHORIZATION_ENABLE)
+                && config.get(TlsKeys.METHODS).contains(AuthenticationMethod.ANONYMOUS);
+        if (admitsEveryClient || config.get(BrokerKeys.METRICS_ANONYMOUS_ENABLE)) {
             return super.handle(request, response, callback);
         }
         BrokerAccess broker = node.broker();

@@ -327,9 +327,19 @@ class SecureClusterTest {
     void theHttpListenerRequiresTls() throws Exception {
         try (Socket secure = connect(httpPort(1));
                 Socket plain = new Socket("127.0.0.1", httpPort(1))) {
-            assertTrue(get(secure).startsWith("HTTP/1.1 200"));
-            String rejection = get(plain);
+            assertTrue(get(secure, "/healthz", "").startsWith("HTTP/1.1 200"));
+            String rejection = get(plain, "/healthz", "");
             assertTrue(rejection.startsWith("HTTP/1.1 400") && rejection.contains("use https://"), rejection);
+        }
+    }
+
+    @Test
+    void aScrapeNeedsALoginEvenWithoutAuthorization() throws Exception {
+        try (Socket certified = connect(httpPort(1));
+                Socket intruder = connect(httpPort(1))) {
+            assertTrue(get(certified, "/metrics", "").startsWith("HTTP/1.1 200"));
+            assertTrue(get(intruder, "/metrics", "Authorization: Bearer forged\r\n")
+                    .startsWith("HTTP/1.1 401"));
         }
     }
 
@@ -547,9 +557,9 @@ class SecureClusterTest {
         return socket;
     }
 
-    private static String get(Socket socket) throws IOException {
+    private static String get(Socket socket, String path, String headers) throws IOException {
         socket.getOutputStream()
-                .write("GET /healthz HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n"
+                .write(("GET " + path + " HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n" + headers + "\r\n")
                         .getBytes(StandardCharsets.US_ASCII));
         return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
