@@ -110,8 +110,9 @@ public final class GroupApi {
      */
     public static void checkSameTopic(String given, String actual, UUID id) throws FailureException {
         if (!given.isEmpty() && !actual.isEmpty() && !given.equals(actual)) {
-            throw Failures.invalid("topic id " + id + " belongs to " + TopicName.quoted(actual) + ", not to "
-                            + TopicName.quoted(given) + "; use the id from the metadata, or omit it")
+            // The actual name is omitted, since the principal may have no right to describe that topic.
+            throw Failures.invalid("topic id " + id + " belongs to another topic than " + TopicName.quoted(given)
+                            + "; use the id from the metadata, or omit it")
                     .toException();
         }
     }

@@ -175,13 +175,13 @@ class InvalidRequestTest {
     void topicNameAndIdMustAgree() {
         CommitOffsetsRequest.Builder commit = CommitOffsetsRequest.newBuilder().setGroup("g");
         commit.addOffsetsBuilder().setTarget(target("other", 0)).setTopicId(ordersId);
-        assertInvalid("OffsetService/CommitOffsets", commit, "belongs to");
+        assertInvalid("OffsetService/CommitOffsets", commit, "belongs to another topic than");
         commit.getOffsetsBuilder(0).setTopicId("1-1-1-1-1");
         assertInvalid("OffsetService/CommitOffsets", commit, "not a topic id");
         GroupHeartbeatRequest.Builder heartbeat =
                 GroupHeartbeatRequest.newBuilder().setGroup("g").setMemberId("m");
         heartbeat.getOwnedBuilder().addTopicsBuilder().setTopic("other").setTopicId(ordersId);
-        assertInvalid("GroupService/GroupHeartbeat", heartbeat, "belongs to");
+        assertInvalid("GroupService/GroupHeartbeat", heartbeat, "belongs to another topic than");
     }
 
     @Test
