@@ -251,6 +251,12 @@ public final class ProduceApi {
                 client);
     }
 
+    /** The time until the principal is within its produce quota again, in milliseconds; 0 if it is now. */
+    public int throttleTimeMs(RequestContext context) {
+        long delayNanos = quotas.meter(context, Quota.Direction.PRODUCE).delayNanos();
+        return (int) Math.min(Integer.MAX_VALUE, TimeUnit.NANOSECONDS.toMillis(delayNanos));
+    }
+
     /**
      * Watches a stream that the front end serves as a series of requests instead of a session.
      *

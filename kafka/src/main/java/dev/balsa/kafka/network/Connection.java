@@ -98,14 +98,36 @@ final class Connection extends ChannelInboundHandlerAdapter {
     void checkTimeouts() {
         long nowNanos = System.nanoTime();
         long quietNanos = nowNanos - lastProgressNanos;
-        long stalledNanos = Math.max(frames.stalledNanos(nowNanos), unwrittenResponses > 0 ? quietNanos : 0);
+        boolean isHeldUp = unwrittenResponses > 0 || isOverQuota();
+        long stalledNanos = Math.max(frames.stalledNanos(nowNanos), isHeldUp ? quietNanos : 0);
         if (stalledNanos > STALL_TIMEOUT_NANOS
                 && (isScarce(ports.memory().requests())
                         || isScarce(ports.memory().responses()))) {
-            close("it has not finished a request or read a response for 10 s while memory is scarce");
+            close("it has been stalled or over its quota for 10 s while memory is scarce");
         } else if ((running.isEmpty() && quietNanos > IDLE_TIMEOUT_NANOS)
                 || (login.isPending() && nowNanos - openedNanos > LOGIN_TIMEOUT_NANOS)) {
             var _ = channel.close();
+        }
+    }
+
+    /** Whether the running requests may be waiting for the principal's quota, which can take hours. */
+    private boolean isOverQuota() {
+        return !running.isEmpty()
+                && running.element().key() == ApiKeys.PRODUCE
+                && ports.api().produce().throttleTimeMs(context) > 0;
+    }
+
+    /**
+     * Frees the requests of a lost connection instead of waiting for the quota, since the client repeats them on a new
+     * one. Those with acks=0 are never repeated, so they stay as long as no other client needs their memory.
+     */
+    private void abandonThrottledRequests() {
+        if (isOverQuota()
+                && (running.element().expectsResponse()
+                        || isScarce(ports.memory().requests()))) {
+            discarding = true;
+            running.forEach(Exchange::finish);
+            running.clear();
         }
     }
 
@@ -141,6 +163,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
         } finally {
             advancing = false;
         }
+        if (disconnected) {
+            abandonThrottledRequests();
+        }
         if (discarding) {
             discardInput();
         }
@@ -165,6 +190,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
             close(rejection);
         }
         while (!discarding && login.rejection() == null) {
+            if (waiting == null && isOverQuota()) {
+                // Further requests would only take memory from other principals.
+                return;
+            }
             Exchange next = waiting == null ? decodeNext() : waiting;
             waiting = next;
             if (next == null) {

@@ -151,7 +151,7 @@ final class Exchange implements KafkaRequest {
         return request.getErrorResponse(0, error).data();
     }
 
-    private boolean expectsResponse() {
+    boolean expectsResponse() {
         return !(request instanceof ProduceRequest produce && produce.acks() == 0);
     }
 

@@ -84,6 +84,8 @@ public final class ProduceHandler {
                                         appended -> describe(appended, result),
                                         failure -> describe(failure, result, request, response));
                     }
+                    // Without it, the client would send more and time out while the broker holds that back (KIP-219).
+                    response.setThrottleTimeMs(request.api().produce().throttleTimeMs(request));
                     return checked(response, acks);
                 });
     }
