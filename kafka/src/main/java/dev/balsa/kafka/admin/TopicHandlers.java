@@ -1,5 +1,7 @@
 package dev.balsa.kafka.admin;
 
+import dev.balsa.broker.access.AclOperation;
+import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.api.AdminApi;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.controller.ControllerCommand;
@@ -190,6 +192,7 @@ public final class TopicHandlers {
             return admin.addPartitions(request, new ControllerCommand.AddPartitions(topic.name(), topic.count()), true);
         }
         TopicName.checkForUsers(topic.name());
+        request.api().access().of(request).require(AclOperation.ALTER, Resource.topic(topic.name()));
         return admin.describeTopic(request, topic.name(), false).thenApply(image -> {
             if (topic.count() <= image.partitions().size()) {
                 throw Errors.INVALID_PARTITIONS.exception(
