@@ -84,7 +84,7 @@ final class ScramExchange implements SaslExchange {
         try {
             challenge = server.evaluateResponse(token);
         } catch (SaslException | AuthenticationException | IllegalArgumentException e) {
-            throw lookupFailure == null ? rejected() : lookupFailure;
+            throw lookupFailure == null ? rejected(e) : lookupFailure;
         }
         Login login = server.isComplete()
                 ? new Login(Objects.requireNonNull(credential).principal(user), Login.NEVER)
@@ -92,8 +92,12 @@ final class ScramExchange implements SaslExchange {
         return CompletableFuture.completedFuture(new Step(challenge, login));
     }
 
-    private FailureException rejected() {
-        String message = "the user name or password is wrong";
+    private FailureException rejected(Exception cause) {
+        // The library has no exception type for this, and checks the nonce before the password.
+        boolean hasWrongNonce = String.valueOf(cause.getMessage()).startsWith("Invalid client nonce");
+        String message = hasWrongNonce
+                ? "the client's SCRAM nonce is wrong, as that of librdkafka before 2.6.1 always is; upgrade the client, or use the mechanism PLAIN"
+                : "the user name or password is wrong";
         throttle.recordFailure(client.clientHost(), user);
         users.audit().loginFailed(user, client.clientHost(), client.listener(), message);
         return Failure.of(ErrorReason.CREDENTIALS_INVALID, message).toException();
