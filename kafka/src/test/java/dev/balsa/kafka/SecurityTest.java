@@ -39,10 +39,13 @@ import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.CreatePartitionsOptions;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -53,6 +56,7 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
@@ -63,11 +67,17 @@ import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourcePatternFilter;
@@ -260,6 +270,25 @@ class SecurityTest {
         }
     }
 
+    @Test
+    void theScramNonceOfAnOldLibrdkafkaIsNotReportedAsAWrongPassword() throws Exception {
+        balsa.security().setUser("dated", PASSWORD);
+        eventually(() -> {
+            try (RawClient client = connect(1)) {
+                byte[] challenge =
+                        login(client, "SCRAM-SHA-256", "n,,n=dated,r=own").authBytes();
+                String nonce = new String(challenge, StandardCharsets.UTF_8).replaceFirst("^r=([^,]*).*", "$1");
+                byte[] proof = ("c=biws,r=own" + nonce + ",p=AAAA").getBytes(StandardCharsets.UTF_8);
+                String message = client.call(
+                                new SaslAuthenticateRequestData().setAuthBytes(proof),
+                                2,
+                                SaslAuthenticateResponseData.class)
+                        .errorMessage();
+                assertTrue(message.contains("librdkafka before 2.6.1"), message);
+            }
+        });
+    }
+
     private static String existingUser() {
         balsa.security().setUser("halfway", PASSWORD);
         return "halfway";
@@ -377,6 +406,54 @@ class SecurityTest {
             assertEquals(50, last.get().offset());
             // 500 kB at 100 kB/s, less one second of burst and the last request. A slow machine only takes longer.
             assertTrue(System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(3));
+        }
+    }
+
+    @Test
+    void aThrottledProducerThatReconnectsLeavesMemoryForOthers() throws Exception {
+        addUser("hoarder", AclOperation.WRITE);
+        addUser("bystander", AclOperation.WRITE);
+        balsa.security().setQuota(new ClientQuota("User:hoarder", OptionalLong.of(1_024), OptionalLong.empty()));
+        var write = new ProduceRequestData().setAcks((short) 1).setTimeoutMs(30_000);
+        var records = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[900_000]));
+        write.topicData()
+                .add(new TopicProduceData()
+                        .setName("hoarder")
+                        .setPartitionData(List.of(new PartitionProduceData().setRecords(records))));
+        AtomicInteger leader = new AtomicInteger();
+        eventually(() -> {
+            leader.set(leader.get() % 2 + 1);
+            try (RawClient client = connect(leader.get())) {
+                assertEquals(0, login(client, "PLAIN", "\0hoarder\0" + PASSWORD).errorCode());
+                assertTrue(client.call(write, 9, ProduceResponseData.class).throttleTimeMs() > 600_000);
+            }
+        });
+
+        // Together, more than the broker's memory for requests.
+        for (int i = 0; i < 80; i++) {
+            try (RawClient client = connect(leader.get())) {
+                assertEquals(0, login(client, "PLAIN", "\0hoarder\0" + PASSWORD).errorCode());
+                client.send(RawClient.frame(write, 9));
+            }
+        }
+
+        try (RawClient client = connect(leader.get())) {
+            assertEquals(0, login(client, "PLAIN", "\0bystander\0" + PASSWORD).errorCode());
+            write.topicData().forEach(topic -> topic.setName("bystander"));
+            assertEquals(0, client.call(write, 9, ProduceResponseData.class).throttleTimeMs());
+        }
+    }
+
+    @Test
+    void validatingNewPartitionsNeedsTheRightToAddThem() throws Exception {
+        addUser("viewer", AclOperation.DESCRIBE);
+        try (Admin user = cluster.admin(sasl("PLAIN", "viewer", PASSWORD))) {
+            assertFails(
+                    TopicAuthorizationException.class,
+                    user.createPartitions(
+                                    Map.of("viewer", NewPartitions.increaseTo(2)),
+                                    new CreatePartitionsOptions().validateOnly(true))
+                            .all());
         }
     }
 }
