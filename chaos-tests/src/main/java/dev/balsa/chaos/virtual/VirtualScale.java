@@ -30,7 +30,7 @@ public final class VirtualScale {
 
     private static final long TIMEOUT_MS = 60_000;
 
-    /** What the average broker receives per second. */
+    /** The traffic that the average broker receives per second. */
     public record Traffic(double messages, double bytes) {
         public static final Traffic NONE = new Traffic(0, 0);
 
