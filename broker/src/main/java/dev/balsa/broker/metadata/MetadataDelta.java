@@ -52,6 +52,17 @@ public record MetadataDelta(
         return tasks;
     }
 
+    /** Whether the assignment, leader preference or configuration of a partition in the previous image may have changed. */
+    public boolean affectsPartitionsOf(MetadataImage previous) {
+        return brokersChanged
+                || !replicaChanges.isEmpty()
+                || image.featureLevel() != previous.featureLevel()
+                || !image.brokers().equals(previous.brokers())
+                || !image.membership().equals(previous.membership())
+                || !image.fenced().equals(previous.fenced())
+                || !image.topics().entrySet().containsAll(previous.topics().entrySet());
+    }
+
     /** Compares two images of the same cluster, for when the records between them are unavailable. */
     public static MetadataDelta between(MetadataImage before, MetadataImage after) {
         List<PartitionAssignment> created = new ArrayList<>();

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 
@@ -36,10 +37,12 @@ public final class ReportClient implements HealthPeers {
     private final IntPredicate connected;
     private final BrokerChannels peerChannels;
     private final BrokerChannels clientChannels;
+    private final Executor decoder;
 
     /**
      * @param connected tests whether the Raft connections to a broker are established
      * @param clientChannels to the client services, for brokers whose release has no report service
+     * @param decoder converts the reports, which can list tens of thousands of replicas and would stall a network thread
      */
     public ReportClient(
             BrokerIdentity identity,
@@ -47,13 +50,15 @@ public final class ReportClient implements HealthPeers {
             PeerAddresses addresses,
             IntPredicate connected,
             BrokerChannels peerChannels,
-            BrokerChannels clientChannels) {
+            BrokerChannels clientChannels,
+            Executor decoder) {
         this.identity = identity;
         this.metadata = metadata;
         this.addresses = addresses;
         this.connected = connected;
         this.peerChannels = peerChannels;
         this.clientChannels = clientChannels;
+        this.decoder = decoder;
     }
 
     @Override
@@ -93,7 +98,7 @@ public final class ReportClient implements HealthPeers {
                 .build();
         BrokerRegistration broker = metadata.image().broker(brokerId);
         return call(peerChannels, brokerId, ReportServiceGrpc.getGetReportMethod(), request, timeout)
-                .thenApply(ReportMessages::decode)
+                .thenApplyAsync(ReportMessages::decode, decoder)
                 // A broker that is still starting has no report service either, but it accepts no Raft connections.
                 .exceptionallyCompose(thrown -> isUnimplemented(thrown) && broker != null && isConnected(brokerId)
                         ? reportFromListings(broker, timeout)

@@ -116,7 +116,13 @@ final class ControlPlane {
 
         BrokerChannels healthChannels = context.openChannels("health checks", addresses::endpoint, reconnects);
         var reports = new ReportClient(
-                identity, metadata, addresses, transport::isConnected, healthChannels, forwarding.requests());
+                identity,
+                metadata,
+                addresses,
+                transport::isConnected,
+                healthChannels,
+                forwarding.requests(),
+                task -> threads.scheduleUnlessStopped(task, 0));
         var sources = new BrokerInspector.Sources(
                 storage.self(),
                 metadata,

@@ -32,6 +32,7 @@ final class Replication {
     final GrpcPeerTransport transport;
     final MultiRaftHost host;
     private final BrokerContext context;
+    private volatile MetadataImage lastImage = MetadataImage.EMPTY;
 
     Replication(BrokerContext context, MetadataSource metadata, Prober prober, PeerAdmission admission) {
         this.context = context;
@@ -48,7 +49,13 @@ final class Replication {
     void onMetadataChange(MetadataDelta delta) {
         enableFormats(delta.image());
         // Idle partitions read their target assignment and retention settings from the image when they are ticked.
-        host.wakeListeners();
+        // After a restart, a replica can be running before the image has its partition.
+        if (delta.affectsPartitionsOf(lastImage)
+                || delta.created().stream()
+                        .anyMatch(created -> host.group(created.partition().group()) != null)) {
+            host.wakeListeners();
+        }
+        lastImage = delta.image();
         delta.deleted().forEach(deleted -> {
             leaderships.remove(deleted.partition().group());
             elections.remove(deleted.partition().group());

@@ -140,6 +140,15 @@ public final class GroupLiveness {
 
     /** Whether the replica may campaign now. If not, it is queued for a turn. */
     public boolean tryBeginTurn(Priority wanted) {
+        if (tryBeginSpareTurn()) {
+            return true;
+        }
+        requestTurn(wanted);
+        return false;
+    }
+
+    /** Like {@link #tryBeginTurn}, but never queues the replica. */
+    public boolean tryBeginSpareTurn() {
         if (!mayQuiesce() || hasTurn) {
             return true;
         }
@@ -147,7 +156,6 @@ public final class GroupLiveness {
             beginTurn();
             return true;
         }
-        requestTurn(wanted);
         return false;
     }
 

@@ -56,9 +56,13 @@ final class LeaderSession {
             members.forEach(GroupLiveness::requestTurn);
         }
         if (tick % timeouts.pingTicks() == 0) {
-            // Leaders that hear no responses cannot commit, so they must not keep their followers asleep.
-            liveness.send(route, new RaftMessage.Ping(id, tick, isSilent));
+            ping();
         }
+    }
+
+    void ping() {
+        // Leaders that hear no responses cannot commit, so they must not keep their followers asleep.
+        liveness.send(route, new RaftMessage.Ping(id, liveness.tick(), isSilent));
     }
 
     void onPong(RaftMessage.Pong pong) {

@@ -67,6 +67,11 @@ public final class PeerLiveness {
         pacer.onTick(tick);
     }
 
+    /** Keeps the followers asleep while a backlog stops the ticks. A lease still counts from the start of the tick. */
+    public void repeatPings() {
+        leading.values().forEach(LeaderSession::ping);
+    }
+
     /**
      * Handles any message from a peer.
      *

@@ -9,6 +9,7 @@ import dev.balsa.raft.liveness.Route;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -61,9 +62,13 @@ final class GroupLoop {
     private final Map<GroupId, HostedGroup> groups = new LinkedHashMap<>();
     private final Map<Integer, ReplicaId> lastSeen = new HashMap<>();
     private final Outbox outbox = new Outbox();
+    private final Queue<GroupScan> scans = new ArrayDeque<>();
     private List<HostedGroup> dirty = new ArrayList<>();
     private List<HostedGroup> flushing = new ArrayList<>();
     private boolean isStoreFailed;
+
+    /** Counts events and the messages in them, since one frame can hold thousands. */
+    private int workSinceClockCheck;
 
     /**
      * @param endpoint identifies this loop and process in liveness sessions
@@ -101,8 +106,13 @@ final class GroupLoop {
     void onMessages(List<GroupMessage> messages, Runnable processed) {
         execute(() -> {
             messages.forEach(this::deliver);
+            workSinceClockCheck += messages.size();
             processed.run();
         });
+    }
+
+    void scan(GroupScan scan) {
+        execute(() -> scans.add(scan));
     }
 
     void onPeerUnreachable(int brokerId) {
@@ -183,7 +193,9 @@ final class GroupLoop {
         runDueTicks(nowNanos);
         completeDurableWrites();
         drainMailbox();
+        ticks.onEventsProcessed(ports.clock().nanos(), !mailbox.isEmpty());
         flush();
+        advanceScan();
         return hasWork();
     }
 
@@ -197,7 +209,7 @@ final class GroupLoop {
     /** Whether any work other than ticks is pending. */
     boolean hasWork() {
         boolean hasDurableWrites = writeQueues.values().stream().anyMatch(JournalWriteQueue::hasDurableWrites);
-        return hasDurableWrites || !dirty.isEmpty() || !mailbox.isEmpty();
+        return hasDurableWrites || !dirty.isEmpty() || !mailbox.isEmpty() || !scans.isEmpty();
     }
 
     long nextTickNanos() {
@@ -289,6 +301,9 @@ final class GroupLoop {
         int missed = ticks.due(nowNanos);
         for (int i = 0; i < missed; i++) {
             ticks.advance(nowNanos);
+            if (ticks.hasBacklog()) {
+                mailbox.add(ticks.markBacklog());
+            }
             liveness.advance();
             sleepers.onTick(ticks.tick(), HostedGroup::wakeListener);
             List<HostedGroup> due = deadlines.due(ticks.tick());
@@ -296,6 +311,18 @@ final class GroupLoop {
             liveness.onTick();
             flush();
             due.forEach(group -> group.afterTick(nowNanos));
+        }
+        if (missed > 0) {
+            ticks.onTicksDone(ports.clock().nanos());
+        } else if (ticks.pollStandstill(nowNanos)) {
+            liveness.repeatPings();
+        }
+    }
+
+    private void advanceScan() {
+        GroupScan scan = scans.peek();
+        if (scan != null && !scan.advance()) {
+            scans.remove();
         }
     }
 
@@ -309,15 +336,18 @@ final class GroupLoop {
      */
     private void drainMailbox() {
         long startNanos = ports.clock().nanos();
+        workSinceClockCheck = 0;
         for (int processed = 1; processed <= settings.maxTurnEvents(); processed++) {
             Runnable event = mailbox.poll();
             if (event == null) {
                 return;
             }
             event.run();
-            if (processed % EVENTS_PER_CLOCK_CHECK == 0
-                    && ports.clock().nanos() - startNanos > settings.maxTurnNanos()) {
-                return;
+            if (++workSinceClockCheck >= EVENTS_PER_CLOCK_CHECK) {
+                workSinceClockCheck = 0;
+                if (ports.clock().nanos() - startNanos > settings.maxTurnNanos()) {
+                    return;
+                }
             }
         }
     }

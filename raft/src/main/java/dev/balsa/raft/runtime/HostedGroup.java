@@ -148,6 +148,11 @@ final class HostedGroup implements RaftGroup {
     }
 
     @Override
+    public boolean tryReserveElection() {
+        return liveness.tryBeginSpareTurn();
+    }
+
+    @Override
     public void readIndex(ReadCallback done) {
         request(new Input.ReadIndex(calls.add(done)));
     }

@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -147,6 +148,27 @@ public final class MultiRaftHost implements RaftHost {
     /** Returns the hosted groups, ordered by id. Thread-safe. */
     public List<RaftGroup> groups() {
         return List.copyOf(new TreeMap<>(groups).values());
+    }
+
+    /**
+     * Calls the visitor for each of these groups on its event loop, after the events that are already queued. Unlike
+     * {@link RaftGroup#execute}, a scan neither delays later events nor wakes listeners. Thread-safe.
+     *
+     * @param visitor must only read the group; an exception ends the scan of that loop and fails the result
+     */
+    public CompletableFuture<Void> scan(List<RaftGroup> selected, Consumer<RaftGroup> visitor) {
+        List<List<RaftGroup>> byLoop = new ArrayList<>();
+        loops.forEach(_ -> byLoop.add(new ArrayList<>()));
+        selected.forEach(group -> byLoop.get(loopNumber(group.id())).add(group));
+        List<CompletableFuture<Void>> results = new ArrayList<>();
+        for (int i = 0; i < loops.size(); i++) {
+            if (!byLoop.get(i).isEmpty()) {
+                GroupScan scan = new GroupScan(byLoop.get(i), visitor);
+                loops.get(i).scan(scan);
+                results.add(scan.done());
+            }
+        }
+        return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new));
     }
 
     /** Inspects every replica on its event loop, after the messages that are already queued. The result is ordered by group. */

@@ -69,6 +69,16 @@ public interface RaftGroup {
      */
     default void onClientWaiting() {}
 
+    /**
+     * Reserves one of the event loop's paced elections for a {@link #transfer} that can wait. The reservation ends when
+     * the successor leads, or after half a second.
+     *
+     * @return false while the loop is at its limit or groups wait for an election; ask again later
+     */
+    default boolean tryReserveElection() {
+        return true;
+    }
+
     /** The replication status of each peer. Empty unless this replica is the leader. */
     List<PeerStatus> peers();
 

@@ -1,27 +1,45 @@
 package dev.balsa.raft.runtime;
 
-/** Converts a monotonic clock into event loop ticks and records the times of recent ones. */
+/**
+ * Converts a monotonic clock into event loop ticks and records the times of recent ones. Ticks slow down or stop while the loop
+ * has a backlog, which is safe: timeouts count ticks and only get longer, whereas the read lease ends by the clock.
+ */
 final class TickSchedule {
     /** Exceeds any election timeout, so older ticks are never needed. */
     private static final int HISTORY_TICKS = 1024;
+
+    /** With five heartbeats per election timeout, a loop with a backlog still sends them in time for its peers. */
+    static final int MAX_SLOWDOWN = 3;
+
+    /**
+     * Ticks stop while an event has waited for this many. They then produce heartbeats no faster than the loop processes
+     * the responses, and a round trip through two backlogs takes less than half of the default election timeout.
+     */
+    private static final int MAX_BACKLOG_TICKS = 4;
 
     private final long tickNanos;
     private final int maxCatchUp;
     private final long[] nanosOfTick = new long[HISTORY_TICKS];
     private long tick;
     private long nextNanos;
+    private long backlogEndNanos;
+    private long nextStandstillNanos;
+    private boolean hasBacklog;
+    private int backlogTicks;
 
     TickSchedule(long tickNanos, int maxCatchUp, long nowNanos) {
         this.tickNanos = tickNanos;
         this.maxCatchUp = maxCatchUp;
         this.nextNanos = nowNanos + tickNanos;
+        this.backlogEndNanos = nowNanos;
+        this.nextStandstillNanos = nowNanos;
         nanosOfTick[0] = nowNanos;
     }
 
     /** The number of ticks to run now. Those beyond the catch-up limit are dropped. */
     int due(long nowNanos) {
         long lateNanos = nowNanos - nextNanos;
-        if (lateNanos < 0) {
+        if (lateNanos < 0 || (hasBacklog && (nowNanos - backlogEndNanos < 0 || backlogTicks >= MAX_BACKLOG_TICKS))) {
             return 0;
         }
         long missed = 1 + lateNanos / tickNanos;
@@ -33,6 +51,44 @@ final class TickSchedule {
     void advance(long nowNanos) {
         tick++;
         nanosOfTick[(int) (tick % HISTORY_TICKS)] = nowNanos;
+    }
+
+    /** Reserves time for a backlog before the next tick, at least as much as the ticks of this turn took. */
+    void onTicksDone(long nowNanos) {
+        long beganNanos = nanosOf(tick);
+        backlogEndNanos = beganNanos + Math.max(MAX_SLOWDOWN * tickNanos, 2 * (nowNanos - beganNanos));
+    }
+
+    /**
+     * Merges the overdue ticks into one. Replayed after a heartbeat that was just processed, they would shorten the
+     * election timeout on which the leader's read lease relies.
+     *
+     * @param areEventsLeft whether the loop has a backlog, which may hold the responses that its timeouts wait for
+     */
+    void onEventsProcessed(long nowNanos, boolean areEventsLeft) {
+        hasBacklog = areEventsLeft;
+        if (nowNanos - nextNanos > 0) {
+            nextNanos = nowNanos;
+        }
+    }
+
+    /** Returns true at the slowed tick rate while the backlog has stopped the ticks. */
+    boolean pollStandstill(long nowNanos) {
+        if (!hasBacklog || backlogTicks < MAX_BACKLOG_TICKS || nowNanos - nextStandstillNanos < 0) {
+            return false;
+        }
+        nextStandstillNanos = nowNanos + MAX_SLOWDOWN * tickNanos;
+        return true;
+    }
+
+    boolean hasBacklog() {
+        return hasBacklog;
+    }
+
+    /** Returns an event to queue behind the backlog. Until it runs, the current tick counts towards the backlog's age. */
+    Runnable markBacklog() {
+        backlogTicks++;
+        return () -> backlogTicks--;
     }
 
     long tick() {

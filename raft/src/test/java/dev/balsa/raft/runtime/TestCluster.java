@@ -44,6 +44,9 @@ final class TestCluster {
         boolean isBlockingIoPaused;
         int starts;
 
+        /** CPU time that the broker has used ahead of the cluster's clock. It runs again once the clock has caught up. */
+        long busyNanos;
+
         Broker(int id) {
             this.id = id;
             this.replica = new ReplicaId(id, new UUID(id, id));
@@ -78,6 +81,9 @@ final class TestCluster {
     Predicate<Frame> lost = frame -> false;
     Predicate<GroupMessage> dropped = message -> false;
     boolean isTraced = true;
+
+    /** The CPU time of sending or receiving a message. */
+    long nanosPerMessage;
 
     /** Applies to brokers that boot later. */
     boolean quiesces;
@@ -122,7 +128,7 @@ final class TestCluster {
         HostPorts ports = new HostPorts(
                 broker.store,
                 new TestTransport(broker),
-                () -> nowNanos,
+                () -> nowNanos + broker.busyNanos,
                 group -> new Random(seed * 31 + broker.id * 1_000_003L + group.value() * 101 + broker.starts),
                 broker.blockingIo::add,
                 broker.failures::add,
@@ -163,7 +169,8 @@ final class TestCluster {
         nowNanos += MS;
         deliverDue();
         for (Broker broker : brokers) {
-            if (broker.host != null && !broker.isPaused) {
+            broker.busyNanos = Math.max(0, broker.busyNanos - MS);
+            if (broker.host != null && !broker.isPaused && broker.busyNanos < MS) {
                 runUntilIdle(broker);
             }
         }
@@ -241,7 +248,7 @@ final class TestCluster {
     private void runUntilIdle(Broker broker) {
         MultiRaftHost host = broker.running();
         for (int i = 0; i < 100; i++) {
-            boolean hasMoreWork = host.turn(nowNanos);
+            boolean hasMoreWork = host.turn(nowNanos + broker.busyNanos);
             for (Runnable read = nextBlockingTask(broker); read != null; read = nextBlockingTask(broker)) {
                 read.run();
                 hasMoreWork = true;
@@ -250,7 +257,7 @@ final class TestCluster {
                 hasMoreWork |= broker.store.waitingWrites() > 0;
                 broker.store.sync();
             }
-            if (!hasMoreWork) {
+            if (!hasMoreWork || broker.busyNanos >= MS) {
                 return;
             }
         }
@@ -275,7 +282,7 @@ final class TestCluster {
                     kept.forEach(
                             message -> trace.append(nowNanos).append(message).append('\n'));
                 }
-                to.host.onMessages(kept);
+                to.host.onMessages(kept, () -> to.busyNanos += kept.size() * nanosPerMessage);
             }
         }
     }
@@ -293,7 +300,8 @@ final class TestCluster {
 
         @Override
         public void send(int brokerId, List<GroupMessage> messages) {
-            Frame frame = new Frame(nowNanos, from.id, brokerId, messages);
+            from.busyNanos += messages.size() * nanosPerMessage;
+            Frame frame = new Frame(nowNanos + from.busyNanos, from.id, brokerId, messages);
             from.sent.add(frame);
             inFlight.add(frame);
         }

@@ -23,6 +23,27 @@ class TickScheduleTest {
         assertEquals(10_060, ticks.nextNanos());
     }
 
+    /** Otherwise a follower's 20 ticks could end before the lease, which the leader takes to last 19. */
+    @Test
+    void ticksMissedBeforeAnEventAreNotReplayedAfterIt() {
+        TickSchedule ticks = new TickSchedule(TICK, 3, 0);
+        ticks.onEventsProcessed(399, false);
+        assertEquals(1, ticks.due(399));
+        assertEquals(0, ticks.due(448));
+        assertEquals(1, ticks.due(449));
+    }
+
+    @Test
+    void backlogGetsAsMuchTimeAsASlowTickTook() {
+        TickSchedule ticks = new TickSchedule(TICK, 3, 0);
+        assertEquals(1, ticks.due(50));
+        ticks.advance(50);
+        ticks.onTicksDone(350);
+        ticks.onEventsProcessed(649, true);
+        assertEquals(0, ticks.due(649));
+        assertEquals(1, ticks.due(650));
+    }
+
     @Test
     void recordsTickTimes() {
         TickSchedule ticks = new TickSchedule(TICK, 3, 7);

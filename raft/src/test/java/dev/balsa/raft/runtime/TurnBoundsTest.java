@@ -3,8 +3,13 @@ package dev.balsa.raft.runtime;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.message.RaftMessage;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -56,6 +61,18 @@ class TurnBoundsTest {
         nowNanos += 10 * HostSettings.DEFAULT.maxTurnNanos();
         host.turn(beganNanos);
         assertEquals(HostSettings.DEFAULT.maxTurnEvents(), processed.get());
+    }
+
+    @Test
+    void checksTheTimeAfterALargeFrame() {
+        ReplicaId replica = new ReplicaId(1, new UUID(1, 1));
+        GroupMessage message = new GroupMessage(new GroupId(1), replica, replica, new RaftMessage.Heartbeat(1, 1, 0));
+        for (int i = 0; i < 10; i++) {
+            host.onMessages(Collections.nCopies(100, message), processed::incrementAndGet);
+        }
+        nanosPerClockRead = 2 * HostSettings.DEFAULT.maxTurnNanos();
+        assertTrue(host.turn(nowNanos), "there is more");
+        assertEquals(1, processed.get());
     }
 
     @Test

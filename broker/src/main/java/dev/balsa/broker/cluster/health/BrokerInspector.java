@@ -14,13 +14,13 @@ import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +31,9 @@ import java.util.function.Supplier;
 public final class BrokerInspector {
     /** The time that a disk has for an fsync, a peer for a round trip, and a follower for catching up. */
     static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /** This long after the timeout no check waits for the report any more, and its scan would only delay later ones. */
+    private static final Duration ABANDON_AFTER = Duration.ofSeconds(1);
 
     private static final long SAMPLE_INTERVAL_MS = 100;
 
@@ -75,7 +78,7 @@ public final class BrokerInspector {
      * Starts an inspection, which ends when every probe has a result or after two seconds.
      *
      * @param topic restricts the report to the replicas of one topic; empty selects all
-     * @return the report; stays incomplete while an event loop is blocked
+     * @return the report; stays incomplete while an event loop is blocked, and fails if a loop takes over three seconds
      */
     public CompletableFuture<BrokerReport> inspect(String topic) {
         return new Inspection(topic).sample();
@@ -90,7 +93,10 @@ public final class BrokerInspector {
                 .map(JournaledLogStore::probeSync)
                 .toList();
         private final Map<Integer, CompletableFuture<Boolean>> pings = new TreeMap<>();
-        private final Map<GroupId, ReplicationProbe> probes = new HashMap<>();
+        private final Map<GroupId, ReplicationProbe> probes = new ConcurrentHashMap<>();
+        private final Map<GroupId, BrokerReport.Replica> replicas = new ConcurrentHashMap<>();
+        private List<RaftGroup> groups = List.of();
+        private long statsVersion = -1;
 
         Inspection(String topic) {
             this.topic = topic;
@@ -98,23 +104,49 @@ public final class BrokerInspector {
         }
 
         CompletableFuture<BrokerReport> sample() {
-            Map<GroupId, BrokerReport.Replica> replicas = new ConcurrentSkipListMap<>();
-            List<CompletableFuture<Void>> sampled = new ArrayList<>();
-            for (RaftGroup group : sources.host().groups()) {
-                if (topic.isEmpty() || topic.equals(group.log().descriptor().topic())) {
-                    ReplicationProbe probe =
-                            probes.computeIfAbsent(group.id(), _ -> new ReplicationProbe(sources.tickMs()));
-                    sampled.add(CompletableFuture.runAsync(
-                            () -> replicas.put(group.id(), describe(group, probe)), group::execute));
-                }
-            }
-            return CompletableFuture.allOf(sampled.toArray(CompletableFuture[]::new))
-                    .thenComposeAsync(_ -> finishOrRepeat(replicas), scheduler);
+            return sources.host()
+                    .scan(groupsToSample(), this::sample)
+                    .thenComposeAsync(_ -> finishOrRepeat(), scheduler);
         }
 
-        private CompletableFuture<BrokerReport> finishOrRepeat(Map<GroupId, BrokerReport.Replica> replicas) {
-            if (isConclusive(replicas) || clock.nanos() - deadlineNanos >= 0) {
-                return CompletableFuture.completedFuture(report(replicas));
+        /** Returns the leaders that wait for a follower, or all groups if any has started, stopped or changed its role. */
+        private List<RaftGroup> groupsToSample() {
+            long version = sources.host().replicaStatsVersion();
+            if (version != statsVersion) {
+                statsVersion = version;
+                replicas.clear();
+                groups = sources.host().groups().stream()
+                        .filter(group -> topic.isEmpty()
+                                || topic.equals(group.log().descriptor().topic()))
+                        .toList();
+            } else {
+                groups = groups.stream().filter(this::awaitsFollower).toList();
+            }
+            return groups;
+        }
+
+        private boolean awaitsFollower(RaftGroup group) {
+            List<BrokerReport.Progress> progress =
+                    Objects.requireNonNull(replicas.get(group.id())).progress();
+            return !progress.isEmpty() && !progress.stream().allMatch(BrokerReport.Progress::caughtUp);
+        }
+
+        /** Runs on the group's event loop. */
+        private void sample(RaftGroup group) {
+            if (clock.nanos() - deadlineNanos >= ABANDON_AFTER.toNanos()) {
+                throw new CancellationException("the event loop is overloaded");
+            }
+            RaftStatus status = group.status();
+            List<BrokerReport.Progress> progress = status.role() == Role.LEADER
+                    ? probes.computeIfAbsent(group.id(), _ -> new ReplicationProbe(sources.tickMs()))
+                            .sample(status, group.peers())
+                    : List.of();
+            replicas.put(group.id(), describe(group, status, progress));
+        }
+
+        private CompletableFuture<BrokerReport> finishOrRepeat() {
+            if (isConclusive() || clock.nanos() - deadlineNanos >= 0) {
+                return CompletableFuture.completedFuture(report());
             }
             CompletableFuture<Void> due = new CompletableFuture<>();
             var _ = scheduler.schedule(
@@ -126,7 +158,7 @@ public final class BrokerInspector {
             return due.thenCompose(_ -> sample());
         }
 
-        private boolean isConclusive(Map<GroupId, BrokerReport.Replica> replicas) {
+        private boolean isConclusive() {
             return syncs.stream().allMatch(Future::isDone)
                     && pings.values().stream().allMatch(Future::isDone)
                     && replicas.values().stream()
@@ -140,7 +172,7 @@ public final class BrokerInspector {
             return ping != null && !(ping.getNow(false) && peers.isConnected(brokerId));
         }
 
-        private BrokerReport report(Map<GroupId, BrokerReport.Replica> replicas) {
+        private BrokerReport report() {
             DiskStats stats = sources.stats().get();
             boolean stalled = !syncs.stream().allMatch(Future::isDone);
             return new BrokerReport(
@@ -155,8 +187,7 @@ public final class BrokerInspector {
         }
     }
 
-    private BrokerReport.Replica describe(RaftGroup group, ReplicationProbe probe) {
-        RaftStatus status = group.status();
+    private BrokerReport.Replica describe(RaftGroup group, RaftStatus status, List<BrokerReport.Progress> progress) {
         PartitionReplica partition = sources.replicas().find(group.id());
         return new BrokerReport.Replica(
                 status.role() == Role.LEADER,
@@ -165,6 +196,6 @@ public final class BrokerInspector {
                 partition == null ? BrokerReport.UNKNOWN : partition.view().logStartOffset(),
                 partition == null ? BrokerReport.UNKNOWN : partition.view().highWatermark(),
                 group.haltReason(),
-                probe.sample(status, group.peers()));
+                progress);
     }
 }

@@ -71,8 +71,8 @@ public final class ReassignmentDriver {
             case ReassignmentPlanner.Step.Done() -> {
                 intervalNanos = IDLE_CHECK_NANOS;
                 assignment.onReached(target);
-                balanceLeadership(status, target);
-                isSettled = !stepInFlight && balancer.isSettled() && assignment.isRecorded(target);
+                boolean isBalanced = balanceLeadership(status, target);
+                isSettled = isBalanced && balancer.isSettled() && assignment.isRecorded(target);
             }
             case ReassignmentPlanner.Step.Wait() -> balanceLeadership(status, target);
             case ReassignmentPlanner.Step.Change(Configuration configuration) -> change(configuration);
@@ -92,12 +92,14 @@ public final class ReassignmentDriver {
         }
     }
 
-    private void balanceLeadership(RaftStatus status, TargetAssignment.Target target) {
+    /** @return false if a transfer is due, whether it has begun or has to wait for other elections */
+    private boolean balanceLeadership(RaftStatus status, TargetAssignment.Target target) {
         ReplicaId successor = balancer.successor(
                 status, target.replicas(), assignment.leaderPreference(), group::peers, checkedNanos);
-        if (successor != null) {
+        if (successor != null && group.tryReserveElection()) {
             transferLeadership(successor);
         }
+        return successor == null;
     }
 
     private boolean isCaughtUp(ReplicaId replica) {

@@ -1,0 +1,204 @@
+package dev.balsa.raft.runtime;
+
+import static dev.balsa.raft.runtime.TestCluster.MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.core.Role;
+import dev.balsa.raft.core.TransferFailure;
+import dev.balsa.raft.runtime.TestCluster.Broker;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests event loops that have more work than CPU time. */
+class OverloadTest {
+    private static final GroupId GROUP = new GroupId(1);
+
+    /** Five heartbeats per election timeout, as for the partitions of a broker. */
+    private static final RaftSettings RAFT = new RaftSettings(4, 20, 40, 2, 6, 0, 1 << 20, 4 << 20, 8 << 20, 256 << 10);
+
+    private final TestCluster cluster = new TestCluster(1, 3, HostSettings.DEFAULT, RAFT);
+    private final Broker leader = cluster.brokers.get(0);
+    private final Broker follower = cluster.brokers.get(1);
+
+    private void start(int groups) {
+        start(groups, leader.id);
+    }
+
+    private void start(int groups, int preferredLeader) {
+        cluster.quiesces = true;
+        cluster.isTraced = false;
+        cluster.preferredLeader = preferredLeader;
+        cluster.createGroups(groups);
+        cluster.brokers.forEach(cluster::boot);
+        awaitQuiescence(groups);
+    }
+
+    private void awaitQuiescence(int groups) {
+        cluster.runUntil(
+                "all replicas are quiescent",
+                60_000,
+                () -> cluster.brokers.stream()
+                        .allMatch(broker -> broker.running().quiescentReplicas() == groups));
+    }
+
+    private long roleChanges() {
+        return cluster.brokers.stream()
+                .flatMap(broker -> broker.listeners.values().stream())
+                .flatMap(listener -> listener.calls.stream())
+                .filter(call -> call.startsWith("role"))
+                .count();
+    }
+
+    private static void occupy(Broker broker, int tasks, long nanosEach) {
+        for (int i = 0; i < tasks; i++) {
+            broker.running().onMessages(List.of(), () -> broker.busyNanos += nanosEach);
+        }
+    }
+
+    @Test
+    void backlogIsNotMistakenForSilenceAndHeartbeatsContinue() {
+        start(5);
+        long before = roleChanges();
+        cluster.propose(leader, GROUP, 1, "a");
+        occupy(leader, 1_300, MS);
+        cluster.run(6_000);
+        assertEquals(before, roleChanges());
+        assertEquals(List.of("a"), follower.listener(GROUP).texts());
+    }
+
+    @Test
+    void longBacklogKeepsFollowersAsleepButExtendsNoLease() {
+        start(5);
+        long before = roleChanges();
+        occupy(leader, 8_000, MS);
+        cluster.run(7_000);
+        assertFalse(leader.listener(GROUP).group.mayServeReads(cluster.nowNanos));
+        cluster.run(3_000);
+        assertTrue(leader.listener(GROUP).group.mayServeReads(cluster.nowNanos));
+        assertEquals(before, roleChanges());
+    }
+
+    /** The heartbeats of all groups would need four times the CPU time of each broker. */
+    @Test
+    void burstOfWritesToIdleGroupsCausesNoElection() {
+        start(750, 0);
+        long before = roleChanges();
+        writeToAllWithoutEnoughCpu(750);
+        assertEquals(before, roleChanges());
+        assertTrue(follower.listeners.values().stream()
+                .allMatch(listener -> listener.texts().equals(List.of("a"))));
+    }
+
+    /** The heartbeats would need twice the leader's CPU time. Its followers have half the load and tick faster. */
+    @Test
+    void overloadOfOneLeaderCausesNoElection() {
+        start(250);
+        long before = roleChanges();
+        writeToAllWithoutEnoughCpu(250);
+        assertEquals(before, roleChanges());
+    }
+
+    private void writeToAllWithoutEnoughCpu(int groups) {
+        cluster.nanosPerMessage = 2 * MS / 5;
+        for (GroupId group : leader.listeners.keySet()) {
+            Broker current = cluster.awaitLeader(group);
+            occupy(current, 1, 2 * MS);
+            cluster.propose(current, group, 1, "a");
+        }
+        cluster.run(1_000);
+        awaitQuiescence(groups);
+    }
+
+    @Test
+    void followersWithAPermanentBacklogStillReplaceAFrozenLeader() {
+        start(1);
+        leader.isPaused = true;
+        List<Broker> followers = cluster.brokers.subList(1, 3);
+        followers.forEach(OverloadTest::occupyForever);
+        cluster.runUntil("a successor", 2_000 * TickSchedule.MAX_SLOWDOWN, () -> cluster.leader(GROUP) != null);
+    }
+
+    private static void occupyForever(Broker broker) {
+        broker.running().onMessages(List.of(), () -> {
+            broker.busyNanos += MS / 10;
+            occupyForever(broker);
+        });
+    }
+
+    @Test
+    void scanNeitherDelaysLaterEventsNorWakesListeners() {
+        int groups = 1_000;
+        start(groups);
+        cluster.run(1_000);
+        leader.listeners.values().forEach(listener -> listener.ticks = 0);
+        MultiRaftHost host = leader.running();
+        List<Role> roles = new ArrayList<>();
+        CompletableFuture<Void> scan =
+                host.scan(host.groups(), group -> roles.add(group.status().role()));
+        host.turn(cluster.nowNanos);
+        CompletableFuture<Void> later = host.probeLoops();
+        host.turn(cluster.nowNanos);
+        assertTrue(later.isDone());
+        assertFalse(scan.isDone());
+
+        cluster.run(50);
+        assertTrue(scan.isDone());
+        assertEquals(groups, roles.size());
+        assertEquals(
+                Sleepers.WAKES_PER_TICK,
+                leader.listeners.values().stream()
+                        .mapToInt(listener -> listener.ticks)
+                        .sum());
+    }
+
+    @Test
+    void failingVisitorEndsOnlyItsScan() {
+        start(3);
+        MultiRaftHost host = leader.running();
+        RuntimeException failure = new IllegalStateException("injected");
+        CompletableFuture<Void> failed = host.scan(host.groups(), _ -> {
+            throw failure;
+        });
+        CompletableFuture<Void> next = host.scan(host.groups(), _ -> {});
+        cluster.step();
+        assertSame(failure, failed.exceptionNow());
+        assertTrue(next.isDone() && !next.isCompletedExceptionally());
+        assertSame(leader, cluster.leader(GROUP));
+    }
+
+    @Test
+    void reservationsLimitTransfersAndEndWhenTheSuccessorLeads() {
+        start(300);
+        List<Integer> waves =
+                IntStream.range(0, 4).mapToObj(_ -> transferAsManyAsAllowed()).toList();
+        assertEquals(List.of(128, 128, 44, 0), waves);
+    }
+
+    private int transferAsManyAsAllowed() {
+        int begun = 0;
+        for (TestListener listener : leader.listeners.values()) {
+            if (listener.group.status().role() == Role.LEADER && listener.group.tryReserveElection()) {
+                begun++;
+                listener.group.transfer(follower.replica, new TransferCallback() {
+                    @Override
+                    public void onTransferred(int term) {}
+
+                    @Override
+                    public void onFailed(TransferFailure reason) {
+                        throw new AssertionError(reason);
+                    }
+                });
+            }
+        }
+        cluster.run(20);
+        return begun;
+    }
+}
