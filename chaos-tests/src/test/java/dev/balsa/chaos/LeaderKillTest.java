@@ -2,7 +2,6 @@ package dev.balsa.chaos;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.chaos.verify.LogContents;
@@ -17,8 +16,7 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Kills the leader of partition 0 three times under acks=all load, restarting it with {@code balsa up}. The producer
- * succeeds, no record is lost or duplicated, and the replicas are byte-identical. The run is void if no batch was in
- * flight at a kill.
+ * succeeds, no record is lost or duplicated, and the replicas are byte-identical. A batch is in flight at each kill.
  */
 @Timeout(300)
 class LeaderKillTest {
@@ -39,8 +37,16 @@ class LeaderKillTest {
                 for (int kill = 1; kill <= KILLS; kill++) {
                     awaitProgress(load, load.acknowledgedCount() + RECORDS_BETWEEN);
                     int leader = leaderOfPartition0(cluster);
-                    cluster.kill(leader);
-                    assertTrue(load.pending(0) > 0, "void: kill " + kill + " hit no batch of partition 0 in flight");
+                    // Checking after the kill would race with the failover, which can be faster than the wait for the
+                    // exit.
+                    cluster.pause(leader);
+                    try {
+                        await("a batch of partition 0 in flight")
+                                .pollInterval(Duration.ofMillis(1))
+                                .until(() -> load.pending(0) > 0);
+                    } finally {
+                        cluster.kill(leader);
+                    }
                     awaitProgress(load, load.acknowledgedCount() + RECORDS_BETWEEN);
                     cluster.up();
                 }
