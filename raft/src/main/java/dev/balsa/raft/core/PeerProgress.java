@@ -168,12 +168,15 @@ final class PeerProgress {
     /**
      * Called at the start of each periodic heartbeat round.
      *
-     * @return whether to check for a lost request because in-flight entries remain unacknowledged. Checks back off: on
+     * @return whether to check for a lost request because entries or a snapshot remain unacknowledged. Checks back off: on
      *     a busy machine acknowledgements take longer than a round, and checks from thousands of groups would add to
      *     the load.
      */
     boolean onRoundStart() {
-        stalledRounds = hasPipelinedAppends() && matchIndex == matchAtRoundStart ? stalledRounds + 1 : 0;
+        // A peer accepts a snapshot before it is durable, and loses it if it crashes in between.
+        boolean awaitsSnapshot = state == State.REPLICATE && matchIndex < snapshotIndex;
+        stalledRounds =
+                (hasPipelinedAppends() || awaitsSnapshot) && matchIndex == matchAtRoundStart ? stalledRounds + 1 : 0;
         boolean shouldCheck = stalledRounds == 1 || stalledRounds == 4 || (stalledRounds > 0 && stalledRounds % 8 == 0);
         matchAtRoundStart = matchIndex;
         readDeferred = false;
@@ -190,10 +193,11 @@ final class PeerProgress {
 
     /**
      * Whether a response to the latest round shows that the peer has lost its match index, as after a restart. Compares
-     * with the match index when the round was sent, so that a slow response is not mistaken for this.
+     * with the match index when the round was sent, so that a slow response is not mistaken for this. A peer cannot
+     * regain its match while it receives a snapshot, and the transfer detects a restart by itself.
      */
     boolean hasLostMatch(long durableIndex) {
-        return durableIndex < matchAtRoundStart;
+        return state != State.SNAPSHOT && durableIndex < matchAtRoundStart;
     }
 
     /** A probe counts as lost once the peer responds to a later heartbeat round. */
