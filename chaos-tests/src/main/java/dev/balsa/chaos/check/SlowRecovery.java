@@ -6,13 +6,20 @@ import dev.balsa.chaos.history.HistoryEvent.Phase;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
+import dev.balsa.chaos.plan.FaultKind;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects a partition that took too long to acknowledge a send after all faults were healed. Time counts from the
  * healing, or from the next send if none was in flight.
+ *
+ * <p>The sends of a crashed client never complete, and the history does not say which client crashed. A send that was
+ * in flight during a client crash therefore counts only if it completes.
  */
 final class SlowRecovery implements Checker {
     private static final long NS_PER_MS = 1_000_000;
@@ -20,34 +27,26 @@ final class SlowRecovery implements Checker {
     private final HistoryIndex historyIndex;
     private final Findings findings = new Findings(Anomaly.SLOW_RECOVERY);
     private final Map<Long, Request.Send> inFlight = new HashMap<>();
-    private final Map<String, Wait> waits = new TreeMap<>();
-    private long healedLine;
+    private final Set<Long> possiblyAbandoned = new HashSet<>();
+    private final Map<String, HistoryLine> waitingSince = new TreeMap<>();
+    private final Map<String, HistoryLine> firstAcknowledgements = new HashMap<>();
+    private @Nullable HistoryLine healed;
 
     SlowRecovery(HistoryIndex historyIndex) {
         this.historyIndex = historyIndex;
     }
 
-    private static final class Wait {
-        private final long sinceNs;
-        private final long sinceLine;
-        private boolean isOver;
-
-        Wait(HistoryLine since) {
-            this.sinceNs = since.timeNs();
-            this.sinceLine = since.number();
-        }
-    }
-
     @Override
     public void onEvent(HistoryLine line, HistoryEvent event) {
-        if (event instanceof HistoryEvent.PhaseBegan(Phase phase)) {
-            switch (phase) {
-                case HEALED -> {
-                    healedLine = line.number();
-                    inFlight.values().forEach(send -> waits.putIfAbsent(send.partition(), new Wait(line)));
+        if (event instanceof HistoryEvent.Fault fault && fault.name().equals(FaultKind.CRASH_CLIENT.text())) {
+            possiblyAbandoned.addAll(inFlight.keySet());
+        } else if (event instanceof HistoryEvent.PhaseBegan(Phase phase) && phase == Phase.HEALED) {
+            healed = line;
+            inFlight.forEach((number, send) -> {
+                if (!possiblyAbandoned.contains(number)) {
+                    waitSince(send, line);
                 }
-                case QUIET, FAULTS, FINAL_READ, END -> {}
-            }
+            });
         }
     }
 
@@ -55,53 +54,63 @@ final class SlowRecovery implements Checker {
     public void onInvoked(HistoryLine line, Operation operation) {
         if (operation.request() instanceof Request.Send send && send.acks() != AckLevel.NONE) {
             inFlight.put(operation.number(), send);
-            if (healedLine > 0) {
-                waits.putIfAbsent(send.partition(), new Wait(line));
+            if (healed != null) {
+                waitSince(send, line);
             }
         }
     }
 
-    @Override
-    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
-        Request.Send send = inFlight.remove(operation.number());
-        Wait wait = send == null ? null : waits.get(send.partition());
-        if (send != null && wait != null && !wait.isOver) {
-            wait.isOver = true;
-            check(send.partition(), wait, line.timeNs(), line.number(), "");
-        }
+    private void waitSince(Request.Send send, HistoryLine line) {
+        waitingSince.merge(send.partition(), line, (one, other) -> one.number() <= other.number() ? one : other);
     }
 
-    private void check(String partition, Wait wait, long untilNs, long untilLine, String how) {
-        findings.countCheck();
-        long tookMs = (untilNs - wait.sinceNs) / NS_PER_MS;
-        int limitMs = historyIndex.header().limits().recoveryMs();
-        if (tookMs > limitMs) {
-            findings.add(
-                    partition + " acknowledged nothing for " + tookMs + " ms after all faults were healed, " + how
-                            + "and " + limitMs + " ms are allowed",
-                    healedLine,
-                    wait.sinceLine,
-                    untilLine);
+    @Override
+    public void onSucceeded(HistoryLine line, Operation operation, Response response) {
+        Request.Send send = complete(operation);
+        if (send != null && healed != null) {
+            firstAcknowledgements.putIfAbsent(send.partition(), line);
         }
     }
 
     @Override
     public void onRejected(HistoryLine line, Operation operation) {
-        inFlight.remove(operation.number());
+        complete(operation);
     }
 
     @Override
     public void onUnknown(HistoryLine line, Operation operation) {
-        inFlight.remove(operation.number());
+        complete(operation);
+    }
+
+    private Request.@Nullable Send complete(Operation operation) {
+        Request.Send send = inFlight.remove(operation.number());
+        if (send != null && possiblyAbandoned.remove(operation.number()) && healed != null) {
+            waitSince(send, healed);
+        }
+        return send;
     }
 
     @Override
     public Verdict verdict() {
-        waits.forEach((partition, wait) -> {
-            if (!wait.isOver) {
-                check(partition, wait, historyIndex.endNs(), 0, "until the end, ");
-            }
-        });
+        if (healed != null) {
+            long healedLine = healed.number();
+            waitingSince.forEach((partition, since) -> check(partition, healedLine, since));
+        }
         return findings.verdict("nothing was sent after all faults were healed");
+    }
+
+    private void check(String partition, long healedLine, HistoryLine since) {
+        findings.countCheck();
+        HistoryLine until = firstAcknowledgements.get(partition);
+        long tookMs = ((until == null ? historyIndex.endNs() : until.timeNs()) - since.timeNs()) / NS_PER_MS;
+        int limitMs = historyIndex.header().limits().recoveryMs();
+        if (tookMs > limitMs) {
+            findings.add(
+                    partition + " acknowledged nothing for " + tookMs + " ms after all faults were healed, "
+                            + (until == null ? "until the end, " : "") + "and " + limitMs + " ms are allowed",
+                    healedLine,
+                    since.number(),
+                    until == null ? 0 : until.number());
+        }
     }
 }
