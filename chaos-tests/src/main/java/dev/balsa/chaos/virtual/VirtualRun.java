@@ -51,6 +51,8 @@ public final class VirtualRun {
     private static final long SETUP_MS = 30_000;
     private static final long QUIET_MS = 1_000;
     private static final long HEALED_MS = 4_000;
+    /** Lets the slow clients write to every partition and reach their minimum, even if the faults let nothing succeed. */
+    private static final long IDLE_HEALED_MS = 12_000;
     /** The call timeout plus time for the response to arrive. */
     private static final long LAST_CALLS_MS = RawClient.MAX_TIMEOUT_MS + 1_000;
 
@@ -282,7 +284,7 @@ public final class VirtualRun {
         }
         awaitHealthy();
         classicMembers.forEach(ClassicGroupClient::settle);
-        advance(HEALED_MS);
+        advance(isIdle ? IDLE_HEALED_MS : HEALED_MS);
         await(
                 "the classic group is stable",
                 SETTLE_MS,
