@@ -14,6 +14,7 @@ import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
 import io.grpc.Grpc;
@@ -61,6 +62,7 @@ class RequestFuzzTest {
             OffsetServiceGrpc.getServiceDescriptor(),
             PartitionServiceGrpc.getServiceDescriptor(),
             ProduceServiceGrpc.getServiceDescriptor(),
+            SecurityServiceGrpc.getServiceDescriptor(),
             ServerReflectionGrpc.getServiceDescriptor(),
             TopicServiceGrpc.getServiceDescriptor(),
             TransactionServiceGrpc.getServiceDescriptor());
