@@ -39,8 +39,10 @@ final class LeaderQuiescence {
             idleIndex = state.log.lastIndex();
             idleSinceTick = state.tick();
         }
+        // A new group holds only its leader's first entry. Thousands are created at once, and most stay unused.
+        boolean isNew = idleIndex == 1;
         if (!liveness.mayQuiesce()
-                || state.tick() - idleSinceTick < state.settings.electionTicksMin()
+                || (!isNew && state.tick() - idleSinceTick < state.settings.electionTicksMin())
                 || state.commitIndex() < idleIndex
                 || state.durability.durableIndex() < idleIndex
                 || !peers.observers().isEmpty()) {

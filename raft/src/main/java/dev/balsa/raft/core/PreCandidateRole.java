@@ -4,6 +4,7 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.liveness.Priority;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The PreVote phase: checks that an election can be won before disrupting the group with a new term (Raft thesis,
@@ -16,6 +17,9 @@ final class PreCandidateRole implements RoleState {
     private final long deadlineTick;
     private long nextRetryTick;
     private int backoffTicks;
+
+    /** A rival whose pre-vote does not count in this round. */
+    private @Nullable ReplicaId yieldsTo;
 
     private PreCandidateRole(GroupState state) {
         this.state = state;
@@ -103,10 +107,30 @@ final class PreCandidateRole implements RoleState {
         };
     }
 
+    /**
+     * Breaks the tie between the two survivors of a group of three. If they campaign at the same time, as they do under
+     * load, each grants the other's pre-vote and the election splits. The later voter therefore yields: its grant alone
+     * lets the rival proceed.
+     */
+    void onPreVoteGranted(ReplicaId rival, int proposedTerm) {
+        List<ReplicaId> voters = state.configuration().voters();
+        int rivalAt = voters.indexOf(rival);
+        if (proposedTerm == request.proposedTerm()
+                && voters.size() <= 3
+                && rivalAt >= 0
+                && rivalAt < voters.indexOf(state.self)) {
+            yieldsTo = rival;
+        }
+    }
+
     /** Also counts pre-votes from voters in a lower term, which may be needed for a majority. */
     RoleState onPreVoteResponse(ReplicaId from, int proposedTerm, boolean granted, Effects out) {
         if (proposedTerm != state.term() + 1) {
             out.mark("pre-vote-response-of-another-round");
+            return this;
+        }
+        if (granted && from.equals(yieldsTo)) {
+            out.mark("pre-vote-yielded");
             return this;
         }
         votes.record(from, granted);

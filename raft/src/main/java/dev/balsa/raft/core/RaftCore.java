@@ -237,7 +237,10 @@ public final class RaftCore {
         }
         return switch (message) {
             case RaftMessage.PreVoteRequest request -> {
-                VoteHandler.handlePreVote(state, from, request, out);
+                boolean granted = VoteHandler.handlePreVote(state, from, request, out);
+                if (granted && role instanceof PreCandidateRole preCandidate) {
+                    preCandidate.onPreVoteGranted(from, request.proposedTerm());
+                }
                 onCampaignOf(from, out);
                 yield role;
             }

@@ -11,8 +11,12 @@ import dev.balsa.raft.message.RaftMessage;
 final class VoteHandler {
     private VoteHandler() {}
 
-    /** Changes no term, timer or leader contact. Otherwise pre-votes could prevent an election. */
-    static void handlePreVote(GroupState state, ReplicaId from, RaftMessage.PreVoteRequest request, Effects out) {
+    /**
+     * Changes no term, timer or leader contact. Otherwise pre-votes could prevent an election.
+     *
+     * @return whether the pre-vote was granted
+     */
+    static boolean handlePreVote(GroupState state, ReplicaId from, RaftMessage.PreVoteRequest request, Effects out) {
         boolean granted = false;
         if (state.isStickyAgainst(from)) {
             out.mark("pre-vote-rejected-leader-alive");
@@ -23,6 +27,7 @@ final class VoteHandler {
                     && state.isCandidateLogUpToDate(request.lastIndex(), request.lastTerm());
         }
         out.send(from, new RaftMessage.PreVoteResponse(state.term(), request.proposedTerm(), granted));
+        return granted;
     }
 
     /**
