@@ -393,6 +393,40 @@ class SecurityTest {
     }
 
     @Test
+    void deletingAclsNeedsTheRightToAlterThemEvenIfNoneMatches() throws Exception {
+        balsa.security().setUser("auditor", PASSWORD);
+        admin.createAcls(List.of(new AclBinding(
+                        new ResourcePattern(ResourceType.CLUSTER, "kafka-cluster", PatternType.LITERAL),
+                        new AccessControlEntry("User:auditor", "*", AclOperation.DESCRIBE, AclPermissionType.ALLOW))))
+                .all()
+                .get();
+        AclBindingFilter none = allow("absent", AclOperation.READ).toFilter();
+        try (Admin user = cluster.admin(sasl("PLAIN", "auditor", PASSWORD))) {
+            assertTrue(user.describeAcls(none).values().get().isEmpty());
+            assertFails(
+                    ClusterAuthorizationException.class,
+                    user.deleteAcls(List.of(none)).all());
+        }
+        assertTrue(admin.deleteAcls(List.of(none)).all().get().isEmpty());
+    }
+
+    @Test
+    void describingOptionsNeedsNoOtherRight() throws Exception {
+        addUser("tuner", AclOperation.DESCRIBE_CONFIGS);
+        var topic = new ConfigResource(ConfigResource.Type.TOPIC, "tuner");
+        try (Admin user = cluster.admin(sasl("PLAIN", "tuner", PASSWORD))) {
+            assertEquals(
+                    "delete",
+                    user.describeConfigs(List.of(topic))
+                            .all()
+                            .get()
+                            .get(topic)
+                            .get("cleanup.policy")
+                            .value());
+        }
+    }
+
+    @Test
     void aQuotaHoldsAProducerBack() throws Exception {
         addUser("greedy", AclOperation.WRITE);
         balsa.security().setQuota(new ClientQuota("User:greedy", OptionalLong.of(100_000), OptionalLong.empty()));

@@ -125,6 +125,16 @@ public final class AdminApi {
                     : CompletableFuture.completedFuture(topic);
         });
     }
+    /** Like a stale {@link #describeTopic}, for a front end that reveals only the topic's options. */
+    public TopicImage describeConfigs(RequestContext context, String name) throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE_CONFIGS, Resource.topic(name));
+        TopicImage topic = metadata.image().topic(name);
+        if (topic == null) {
+            throw Failures.unknownTopic(name).toException();
+        }
+        return topic;
+    }
+
     /** Returns this broker's default values of all topic options. */
     public Map<String, String> topicDefaults(RequestContext context) throws FailureException {
         accessControl.of(context).require(AclOperation.DESCRIBE_CONFIGS, Resource.CLUSTER);

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -101,6 +102,22 @@ public final class SecurityApi {
     public CompletableFuture<List<Acl>> deleteAcls(RequestContext context, List<AclFilter> filters) {
         return change(context, "DeleteAcl", AclOperation.ALTER, new SecurityRequest.DeleteAcls(filters))
                 .thenApply(SecurityApi::acls);
+    }
+
+    /** Like {@link #deleteAcls(RequestContext, List)}, for the filters of another protocol. It misses ACLs that are created meanwhile. */
+    public CompletableFuture<List<Acl>> deleteMatchingAcls(RequestContext context, Predicate<Acl> isMatch) {
+        return read(context, AclOperation.ALTER)
+                .thenComposeAsync(
+                        security -> {
+                            List<AclFilter> exact = security.acls().stream()
+                                    .filter(isMatch)
+                                    .map(AclFilter::of)
+                                    .toList();
+                            return exact.isEmpty()
+                                    ? CompletableFuture.completedFuture(List.of())
+                                    : deleteAcls(context, exact);
+                        },
+                        executor);
     }
 
     /** Returns all matching ACLs, sorted by principal and resource. */

@@ -11,6 +11,7 @@ import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -34,6 +35,7 @@ public final class Authenticator {
         Login run() throws FailureException;
     }
 
+    private static final String CERTIFICATE_PREFIX = "certificate:";
     private static final int MAX_NAME_LENGTH = 255;
     private static final long BUSY_RETRY_MS = 200;
 
@@ -86,6 +88,22 @@ public final class Authenticator {
         return new LoginSession(this, new Client(listener, host, chain));
     }
 
+    /**
+     * Audits the certificate that has failed a handshake of {@link BrokerTls#kafkaListenerContext}.
+     *
+     * @return why the certificate was rejected; empty if the error has another cause
+     */
+    public Optional<String> onHandshakeError(String listener, String host, Throwable error) {
+        for (Throwable cause = error; cause != null; cause = cause.getCause()) {
+            if (cause instanceof ImmediateTrust.RejectedException rejected) {
+                String reason = String.valueOf(rejected.getMessage());
+                users.onLoginFailed(Printable.of(CERTIFICATE_PREFIX + rejected.commonName()), host, listener, reason);
+                return Optional.of(reason);
+            }
+        }
+        return Optional.empty();
+    }
+
     /** Whether a login still stands: its token has not expired, and its password has not been changed or deleted. */
     public boolean isCurrent(Login login) {
         return remainingMs(login) > 0 && users.isCurrent(login.principal());
@@ -106,7 +124,7 @@ public final class Authenticator {
                 && accepts(AuthenticationMethod.CERTIFICATE)
                 && !client.chain().isEmpty()) {
             // Named apart, so that wrong passwords for a user do not throttle its certificate.
-            String name = "certificate:" + CommonName.of(client.chain().getFirst());
+            String name = CERTIFICATE_PREFIX + CommonName.of(client.chain().getFirst());
             // On the caller's thread, like the handshake that this completes.
             return attempt(client, name, Runnable::run, () -> verify(tls, client));
         }

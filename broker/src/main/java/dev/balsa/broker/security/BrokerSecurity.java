@@ -53,8 +53,7 @@ public final class BrokerSecurity implements AutoCloseable {
         if (files == null) {
             return none();
         }
-        BrokerTls tls =
-                new BrokerTls(files, settings.methods().contains(AuthenticationMethod.CERTIFICATE), ports.wallClock());
+        BrokerTls tls = new BrokerTls(files, settings.methods(), ports.wallClock());
         ScheduledExecutorService timer = ports.timers().apply("balsa-tls");
         ExecutorService passwords = ports.workers().apply("balsa-passwords-");
         ExecutorService tokens = ports.workers().apply("balsa-tokens-");

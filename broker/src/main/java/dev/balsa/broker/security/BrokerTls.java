@@ -1,5 +1,6 @@
 package dev.balsa.broker.security;
 
+import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.tls.CurrentSslContext;
 import dev.balsa.common.tls.Reloadable;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -24,8 +26,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Supplies the TLS contexts of a node, which follow changes to its PEM files. Thread-safe.
  *
- * <p>The contexts for clients accept any certificate. A listener must pass {@link #certificates} to the {@link
- * Authenticator}, and must not derive an identity from the TLS session itself.
+ * <p>The contexts for gRPC and HTTP clients accept any certificate. Every listener must pass {@link #certificates} to the
+ * {@link Authenticator}, and must not derive an identity from the TLS session itself.
  */
 public final class BrokerTls {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerTls.class);
@@ -42,12 +44,12 @@ public final class BrokerTls {
     private Instant nextExpiryWarning = Instant.MIN;
 
     /** @throws IOException if a file is unusable, or the other brokers would reject this one */
-    BrokerTls(SecuritySettings.Tls settings, boolean wantsClientCertificates, InstantSource clock) throws IOException {
-        this.wantsClientCertificates = wantsClientCertificates;
+    BrokerTls(SecuritySettings.Tls settings, Set<AuthenticationMethod> methods, InstantSource clock)
+            throws IOException {
+        this.wantsClientCertificates = methods.contains(AuthenticationMethod.CERTIFICATE);
         this.coversHttp = settings.coversHttp();
         this.clock = clock;
-        contexts = new Reloadable<>(
-                settings.files(), () -> TlsContexts.load(settings, wantsClientCertificates, this::logRejection));
+        contexts = new Reloadable<>(settings.files(), () -> TlsContexts.load(settings, methods, this::logRejection));
     }
 
     /** For the gRPC client listener. */
@@ -55,9 +57,9 @@ public final class BrokerTls {
         return new CurrentSslContext(() -> contexts.get().grpcListener());
     }
 
-    /** For a client listener whose protocol is not negotiated with ALPN. */
-    public SslContext listenerContext() {
-        return new CurrentSslContext(() -> contexts.get().listener());
+    /** For the Kafka listener. Fails the handshake if a certificate is invalid, or is missing and no other method is enabled. */
+    public SslContext kafkaListenerContext() {
+        return new CurrentSslContext(() -> contexts.get().kafkaListener());
     }
 
     /** Accepts only brokers. */

@@ -1,5 +1,6 @@
 package dev.balsa.broker.security;
 
+import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.common.tls.HandshakeErrors;
 import dev.balsa.common.tls.Pem;
 import dev.balsa.common.tls.TlsIdentity;
@@ -16,6 +17,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 record TlsContexts(
         SslContext grpcListener,
-        SslContext listener,
+        SslContext kafkaListener,
         SSLContext httpListener,
         SslContext peerListener,
         SslContext peerChannels,
@@ -39,7 +41,7 @@ record TlsContexts(
     static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
     /** @throws IOException if a file is unusable, or the other brokers would reject this one */
-    static TlsContexts load(SecuritySettings.Tls files, boolean wantsClientCertificates, Consumer<String> onRejected)
+    static TlsContexts load(SecuritySettings.Tls files, Set<AuthenticationMethod> methods, Consumer<String> onRejected)
             throws IOException {
         TlsIdentity own = TlsIdentity.read(files.certificate(), files.key());
         TlsIdentity peer = TlsIdentity.read(files.peerCertificate(), files.peerKey());
@@ -51,11 +53,18 @@ record TlsContexts(
                 Trust.of(Pem.read(files.peerCa()).certificates()), clientCa, files.peerNames(), onRejected);
         checkUsable(files, own, peer, peers);
 
-        ClientAuth clientAuth = wantsClientCertificates ? ClientAuth.OPTIONAL : ClientAuth.NONE;
+        ClientAuth clientAuth =
+                methods.contains(AuthenticationMethod.CERTIFICATE) ? ClientAuth.OPTIONAL : ClientAuth.NONE;
         DeferredTrust clients = new DeferredTrust(List.of());
         return new TlsContexts(
                 GrpcSslContexts.configure(server(own, clients, clientAuth)).build(),
-                server(own, clients, clientAuth).build(),
+                server(
+                                own,
+                                clientCa == null ? clients : new ImmediateTrust(clientCa),
+                                methods.equals(Set.of(AuthenticationMethod.CERTIFICATE))
+                                        ? ClientAuth.REQUIRE
+                                        : clientAuth)
+                        .build(),
                 // With the CAs advertised, a browser prompts only if it has a matching certificate.
                 jdkServer(own, new DeferredTrust(clientCas)),
                 GrpcSslContexts.configure(server(peer, peers, ClientAuth.REQUIRE))

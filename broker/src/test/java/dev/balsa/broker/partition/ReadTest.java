@@ -47,7 +47,9 @@ class ReadTest {
         assertEquals(1, found.highWatermark());
         assertEquals(1, found.nextOffset());
         assertEquals(List.of(), baseOffsets(found(fixture.read(1))));
-        assertEquals(ErrorReason.OFFSET_OUT_OF_RANGE, failure(fixture.read(2)).reason());
+        Failure uncommitted = failure(fixture.read(2));
+        assertEquals(ErrorReason.OFFSET_OUT_OF_RANGE, uncommitted.reason());
+        assertEquals("3", uncommitted.metadata().get("log_end_offset"));
     }
 
     /** Followers serve no reads, so their writes need not stay cached. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.security.CertificateAuthority.Issued;
@@ -123,7 +124,7 @@ class TlsFilesTest {
                         names,
                         true,
                         1_000),
-                true,
+                Set.of(AuthenticationMethod.CERTIFICATE),
                 InstantSource.system());
     }
 }

@@ -121,16 +121,7 @@ public final class AclHandlers {
                 request,
                 body,
                 DeleteAclsResponseData.class,
-                () -> security.listAcls(request, AclFilter.ANY)
-                        .thenCompose(all -> {
-                            List<AclFilter> exact = all.stream()
-                                    .filter(acl -> matchesAny(filters, binding(acl)))
-                                    .map(AclFilter::of)
-                                    .toList();
-                            return exact.isEmpty()
-                                    ? CompletableFuture.completedFuture(List.<Acl>of())
-                                    : security.deleteAcls(request, exact);
-                        })
+                () -> security.deleteMatchingAcls(request, acl -> matchesAny(filters, binding(acl)))
                         .thenApply(deleted -> new DeleteAclsResponseData()
                                 .setFilterResults(filters.stream()
                                         .map(filter -> new DeleteAclsFilterResult()

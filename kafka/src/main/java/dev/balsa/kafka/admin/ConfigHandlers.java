@@ -1,7 +1,5 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.access.AclOperation;
-import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.api.AdminApi;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.controller.ControllerCommand;
@@ -66,13 +64,15 @@ public final class ConfigHandlers {
                                 IncrementalAlterConfigsRequestData.class,
                                 ConfigHandlers::alter)
                         .withErrors(KafkaErrors::controller)
-                        .withNote("Topics only."));
+                        .withNote("Topics only, and no `APPEND` or `SUBTRACT`."));
     }
 
     /** Reads the controller's metadata, so that a client sees its own changes, or this broker's if there is no controller. */
     private static CompletableFuture<DescribeConfigsResponseData> describe(
             KafkaRequest request, DescribeConfigsRequestData body) {
         Futures.Start<DescribeConfigsResponseData> local = () -> Futures.all(body.resources().stream()
+                        // Repeating a topic would otherwise multiply the size of the response.
+                        .distinct()
                         .map(resource -> describe(request, resource))
                         .toList())
                 .thenApply(new DescribeConfigsResponseData()::setResults);
@@ -105,8 +105,10 @@ public final class ConfigHandlers {
             KafkaRequest request, DescribeConfigsResource resource) throws FailureException {
         AdminApi admin = request.api().admin();
         if (resource.resourceType() != ConfigResource.Type.BROKER.id()) {
-            return topic(request, resource.resourceType(), resource.resourceName(), true)
-                    .thenApply(topic -> TopicConfigs.of(admin, topic));
+            checkIsTopic(resource.resourceType());
+            TopicName.check(resource.resourceName());
+            return CompletableFuture.completedFuture(
+                    TopicConfigs.of(admin, admin.describeConfigs(request, resource.resourceName())));
         }
         List<TopicConfigs.Entry> entries = new ArrayList<>();
         // The empty name stands for the dynamic defaults of all brokers, of which there are none.
@@ -119,14 +121,6 @@ public final class ConfigHandlers {
             });
         }
         return CompletableFuture.completedFuture(entries);
-    }
-
-    private static CompletableFuture<TopicImage> topic(
-            KafkaRequest request, byte resourceType, String name, boolean allowStale) throws FailureException {
-        checkIsTopic(resourceType);
-        TopicName.check(name);
-        request.api().access().of(request).require(AclOperation.DESCRIBE_CONFIGS, Resource.topic(name));
-        return request.api().admin().describeTopic(request, name, allowStale);
     }
 
     private static void checkIsTopic(byte resourceType) {

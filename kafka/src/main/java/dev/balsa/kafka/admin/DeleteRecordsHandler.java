@@ -6,11 +6,13 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.kafka.protocol.ApiHandler;
+import dev.balsa.kafka.protocol.Chunks;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
@@ -22,6 +24,8 @@ import org.apache.kafka.common.requests.DeleteRecordsRequest;
 
 /** Advances the log start offsets of partitions that this broker leads. */
 public final class DeleteRecordsHandler {
+    private static final int MAX_IN_FLIGHT = 1_000;
+
     private DeleteRecordsHandler() {}
 
     public static ApiHandler<?> api() {
@@ -32,7 +36,7 @@ public final class DeleteRecordsHandler {
     private static CompletableFuture<DeleteRecordsResponseData> handle(
             KafkaRequest request, DeleteRecordsRequestData body) {
         var response = new DeleteRecordsResponseData();
-        List<CompletableFuture<DeleteRecordsPartitionResult>> deletions = new ArrayList<>();
+        List<Supplier<CompletableFuture<DeleteRecordsPartitionResult>>> deletions = new ArrayList<>();
         for (DeleteRecordsTopic topic : body.topics()) {
             var topicResult = new DeleteRecordsTopicResult().setName(topic.name());
             response.topics().add(topicResult);
@@ -42,7 +46,7 @@ public final class DeleteRecordsHandler {
                         .setLowWatermark(-1);
                 topicResult.partitions().add(result);
                 var id = new PartitionId(topic.name(), partition.partitionIndex());
-                deletions.add(Futures.attempt(() -> resolve(request, id, partition.offset()))
+                deletions.add(() -> Futures.attempt(() -> resolve(request, id, partition.offset()))
                         .thenCompose(offset ->
                                 Futures.attempt(() -> request.api().admin().deleteRecords(request, id, offset)))
                         .handle((startOffset, thrown) -> thrown == null
@@ -51,7 +55,7 @@ public final class DeleteRecordsHandler {
                                         KafkaErrors.of(Futures.failure(thrown)).code())));
             }
         }
-        return Futures.all(deletions).thenApply(_ -> response);
+        return Chunks.run(deletions, MAX_IN_FLIGHT).thenApply(_ -> response);
     }
 
     private static CompletableFuture<Long> resolve(KafkaRequest request, PartitionId partition, long offset)

@@ -23,6 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.BrokerNotAvailableException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
@@ -60,6 +61,10 @@ public final class MetadataHandlers {
 
     private static CompletableFuture<MetadataResponseData> metadata(KafkaRequest request, MetadataRequestData body)
             throws FailureException {
+        if (!request.api().access().isLoaded()) {
+            // Clients would take recent topics and partitions for deleted, and fail their records.
+            throw new BrokerNotAvailableException("this broker is still catching up with the cluster's metadata");
+        }
         if (body.topics() == null || (request.version() == 0 && body.topics().isEmpty())) {
             MetadataApi.View view = request.api().metadata().describe(request, List.of());
             return CompletableFuture.completedFuture(response(request, view, view.topics()));

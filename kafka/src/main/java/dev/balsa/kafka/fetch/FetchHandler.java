@@ -159,7 +159,7 @@ public final class FetchHandler {
 
     private void describe(Failure failure, FetchApi.Partition partition, PartitionData result) {
         hasErrors = true;
-        Errors error = KafkaErrors.read(failure);
+        Errors error = KafkaErrors.fetch(failure, partition.offset());
         LeaderAddress leader = failure.leader();
         if (error == Errors.FENCED_LEADER_EPOCH && leader != null && leader.leaderEpoch() < partition.leaderEpoch()) {
             error = Errors.UNKNOWN_LEADER_EPOCH;

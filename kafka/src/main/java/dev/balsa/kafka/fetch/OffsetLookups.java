@@ -8,12 +8,14 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.kafka.protocol.ApiHandler;
+import dev.balsa.kafka.protocol.Chunks;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
@@ -34,6 +36,7 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
 /** Serves ListOffsets and OffsetForLeaderEpoch. */
 public final class OffsetLookups {
     private static final int FIRST_VERSION_WITH_LEADER_EPOCH = 4;
+    private static final int MAX_IN_FLIGHT = 1_000;
     private static final FoundOffset NOT_FOUND = new FoundOffset(-1, Optional.empty());
 
     private OffsetLookups() {}
@@ -61,7 +64,7 @@ public final class OffsetLookups {
     private static CompletableFuture<ListOffsetsResponseData> listOffsets(
             KafkaRequest request, ListOffsetsRequestData body) {
         var response = new ListOffsetsResponseData();
-        List<CompletableFuture<Boolean>> lookups = new ArrayList<>();
+        List<Supplier<CompletableFuture<Boolean>>> lookups = new ArrayList<>();
         for (ListOffsetsTopic topic : body.topics()) {
             var topicResponse = new ListOffsetsTopicResponse().setName(topic.name());
             response.topics().add(topicResponse);
@@ -72,7 +75,7 @@ public final class OffsetLookups {
                         request,
                         new PartitionId(topic.name(), partition.partitionIndex()),
                         isolation(body.isolationLevel()));
-                lookups.add(lookup.inEpoch(partition.currentLeaderEpoch(), partition.timestamp())
+                lookups.add(() -> lookup.inEpoch(partition.currentLeaderEpoch(), partition.timestamp())
                         .handle((found, thrown) -> {
                             if (thrown != null) {
                                 result.setErrorCode(error(thrown).code());
@@ -89,13 +92,13 @@ public final class OffsetLookups {
                         }));
             }
         }
-        return Futures.all(lookups).thenApply(_ -> response);
+        return Chunks.run(lookups, MAX_IN_FLIGHT).thenApply(_ -> response);
     }
 
     private static CompletableFuture<OffsetForLeaderEpochResponseData> endOffsets(
             KafkaRequest request, OffsetForLeaderEpochRequestData body) {
         var response = new OffsetForLeaderEpochResponseData();
-        List<CompletableFuture<EpochEndOffset>> lookups = new ArrayList<>();
+        List<Supplier<CompletableFuture<EpochEndOffset>>> lookups = new ArrayList<>();
         for (OffsetForLeaderTopic topic : body.topics()) {
             var topicResponse = new OffsetForLeaderTopicResult().setTopic(topic.topic());
             response.topics().add(topicResponse);
@@ -103,7 +106,7 @@ public final class OffsetLookups {
                 var result = new EpochEndOffset().setPartition(partition.partition());
                 topicResponse.partitions().add(result);
                 var id = new PartitionId(topic.topic(), partition.partition());
-                lookups.add(new Lookup(request, id, Isolation.READ_UNCOMMITTED)
+                lookups.add(() -> new Lookup(request, id, Isolation.READ_UNCOMMITTED)
                         .inEpoch(partition.currentLeaderEpoch(), ListOffsetsRequest.LATEST_TIMESTAMP)
                         .handle((found, thrown) -> thrown != null
                                 ? result.setErrorCode(error(thrown).code())
@@ -113,7 +116,7 @@ public final class OffsetLookups {
                                                 request.cluster().leader(id).leaderEpoch()))));
             }
         }
-        return Futures.all(lookups).thenApply(_ -> response);
+        return Chunks.run(lookups, MAX_IN_FLIGHT).thenApply(_ -> response);
     }
 
     private static Errors error(Throwable thrown) {

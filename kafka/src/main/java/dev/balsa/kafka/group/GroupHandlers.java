@@ -1,6 +1,7 @@
 package dev.balsa.kafka.group;
 
 import dev.balsa.kafka.protocol.ApiHandler;
+import dev.balsa.kafka.protocol.KafkaErrors;
 import java.util.List;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -29,9 +30,9 @@ public final class GroupHandlers {
                         .onCoordinator()
                         .withNote("No initial rebalance delay."),
                 ApiHandler.of(ApiKeys.SYNC_GROUP, 0, 5, SyncGroupRequestData.class, ClassicMembership::sync)
-                        .onCoordinator(),
+                        .withErrors(KafkaErrors::generation),
                 ApiHandler.of(ApiKeys.HEARTBEAT, 0, 4, HeartbeatRequestData.class, ClassicMembership::heartbeat)
-                        .onCoordinator(),
+                        .withErrors(KafkaErrors::generation),
                 ApiHandler.of(ApiKeys.LEAVE_GROUP, 0, 5, LeaveGroupRequestData.class, ClassicMembership::leave)
                         .onCoordinator(),
                 ApiHandler.of(
@@ -44,7 +45,7 @@ public final class GroupHandlers {
                         .withNote("Racks are ignored. A group changes its protocol only while it is empty."),
                 ApiHandler.of(ApiKeys.OFFSET_COMMIT, 2, 9, OffsetCommitRequestData.class, OffsetCommits::commit)
                         .onCoordinator()
-                        .withNote("The retention time is ignored. Negative offsets are rejected."),
+                        .withNote("The retention time is ignored. A negative offset removes the committed one."),
                 ApiHandler.of(ApiKeys.OFFSET_DELETE, 0, 0, OffsetDeleteRequestData.class, OffsetCommits::delete)
                         .onCoordinator(),
                 ApiHandler.of(ApiKeys.OFFSET_FETCH, 1, 9, OffsetFetchRequestData.class, OffsetFetches::fetch)

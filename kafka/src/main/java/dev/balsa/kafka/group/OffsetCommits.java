@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
@@ -29,14 +30,7 @@ final class OffsetCommits {
     static CompletableFuture<OffsetCommitResponseData> commit(KafkaRequest request, OffsetCommitRequestData body) {
         List<GroupRequest.Commit.Offset> offsets = new ArrayList<>();
         for (OffsetCommitRequestData.OffsetCommitRequestTopic topic : body.topics()) {
-            topic.partitions()
-                    .forEach(partition -> offsets.add(new GroupRequest.Commit.Offset(
-                            topic.name(),
-                            null,
-                            partition.partitionIndex(),
-                            partition.committedOffset(),
-                            partition.committedLeaderEpoch(),
-                            Parts.orEmpty(partition.committedMetadata()))));
+            topic.partitions().forEach(partition -> offsets.add(offset(topic.name(), partition)));
         }
         int sizeBytes = Parts.BYTES
                 + offsets.stream()
@@ -54,6 +48,19 @@ final class OffsetCommits {
         return Futures.attempt(() -> request.api().offsets().commit(request, commit, sizeBytes))
                 .exceptionally(error -> Collections.nCopies(offsets.size(), Optional.of(Futures.failure(error))))
                 .thenApply(failures -> committed(body, failures.iterator()));
+    }
+
+    /** Clients take a negative offset for none, and kafkajs commits one to recover from {@code OFFSET_OUT_OF_RANGE}. */
+    private static GroupRequest.Commit.Offset offset(String topic, OffsetCommitRequestPartition partition) {
+        return partition.committedOffset() < 0
+                ? GroupRequest.Commit.Offset.removal(topic, partition.partitionIndex())
+                : new GroupRequest.Commit.Offset(
+                        topic,
+                        null,
+                        partition.partitionIndex(),
+                        partition.committedOffset(),
+                        partition.committedLeaderEpoch(),
+                        Parts.orEmpty(partition.committedMetadata()));
     }
 
     private static OffsetCommitResponseData committed(

@@ -3,11 +3,13 @@ package dev.balsa.kafka.group;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.kafka.protocol.Chunks;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the parts of a request that names several groups or members, each of which may fail on its own. */
@@ -27,18 +29,12 @@ final class Parts {
     /** Returns one result per distinct key, in order. */
     static <K, R> CompletableFuture<List<R>> each(
             List<K> keys, Operation<K, R> operation, BiFunction<K, Failure, R> onFailure) {
-        List<K> distinct = List.copyOf(new LinkedHashSet<>(keys));
-        List<R> results = new ArrayList<>();
-        CompletableFuture<?> done = CompletableFuture.completedFuture(null);
-        for (int from = 0; from < distinct.size(); from += MAX_IN_FLIGHT) {
-            List<K> chunk = distinct.subList(from, Math.min(distinct.size(), from + MAX_IN_FLIGHT));
-            done = done.thenCompose(_ -> Futures.all(chunk.stream()
-                            .map(key -> Futures.attempt(() -> operation.start(key))
-                                    .exceptionally(error -> onFailure.apply(key, Futures.failure(error))))
-                            .toList()))
-                    .thenAccept(results::addAll);
+        List<Supplier<CompletableFuture<R>>> operations = new ArrayList<>();
+        for (K key : new LinkedHashSet<>(keys)) {
+            operations.add(() -> Futures.attempt(() -> operation.start(key))
+                    .exceptionally(error -> onFailure.apply(key, Futures.failure(error))));
         }
-        return done.thenApply(_ -> results);
+        return Chunks.run(operations, MAX_IN_FLIGHT);
     }
 
     /** Kafka's null strings are empty in the application layer. */

@@ -90,7 +90,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
         } else if (cause.getCause() instanceof NotSslRecordException) {
             close("it sent plaintext to a TLS port; set its security.protocol to SSL or SASL_SSL");
         } else {
-            close(cause.toString());
+            close(ports.security()
+                    .authenticator()
+                    .onHandshakeError(context.listener(), context.clientHost(), cause)
+                    .orElseGet(cause::toString));
         }
     }
 

@@ -110,7 +110,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private void serve(Channel channel, ApiTable table) {
         BrokerTls tls = ports.security().tls();
         if (tls != null) {
-            channel.pipeline().addLast(tls.listenerContext().newHandler(PooledByteBufAllocator.DEFAULT));
+            channel.pipeline().addLast(tls.kafkaListenerContext().newHandler(PooledByteBufAllocator.DEFAULT));
         }
         channel.pipeline().addLast(new Connection(channel, ports, table));
         channel.config()

@@ -171,6 +171,38 @@ class GroupApisTest {
         assertEquals("EMPTY", balsa.groups().describe("static", false).state());
     }
 
+    /** kafkajs commits -2 or -1 when its offset is out of range, and then expects to find none. */
+    @Test
+    void aNegativeOffsetRemovesTheCommittedOne() throws Exception {
+        var second = new TopicPartition(TOPIC, 1);
+        admin.alterConsumerGroupOffsets(
+                        "reset", Map.of(FIRST, new OffsetAndMetadata(5), second, new OffsetAndMetadata(6)))
+                .all()
+                .get();
+        var commit = new OffsetCommitRequestData()
+                .setTopics(List.of(new OffsetCommitRequestData.OffsetCommitRequestTopic()
+                        .setName(TOPIC)
+                        .setPartitions(List.of(
+                                new OffsetCommitRequestData.OffsetCommitRequestPartition().setCommittedOffset(-2)))));
+        try (RawClient client = new RawClient(cluster.kafkaPort(1))) {
+            for (String group : List.of("reset", "reset", "never-committed")) {
+                assertError(
+                        Errors.NONE,
+                        client.call(commit.setGroupId(group), 5, OffsetCommitResponseData.class)
+                                .topics()
+                                .getFirst()
+                                .partitions()
+                                .getFirst()
+                                .errorCode());
+            }
+        }
+        assertEquals(
+                Map.of(second, new OffsetAndMetadata(6)),
+                admin.listConsumerGroupOffsets("reset")
+                        .partitionsToOffsetAndMetadata()
+                        .get());
+    }
+
     /** Each version also goes through an error response, whose encoding differs between versions. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9})

@@ -515,7 +515,15 @@ public final class ReadPath {
                         "offset " + offset + " of " + partition + " is out of range; the log holds " + startOffset
                                 + " to " + highWatermark + " (exclusive)")
                 .with("log_start_offset", Long.toString(startOffset))
-                .with("high_watermark", Long.toString(highWatermark));
+                .with("high_watermark", Long.toString(highWatermark))
+                .with("log_end_offset", Long.toString(logEndOffset()));
+    }
+
+    /** The offset after the last record, committed or not. Uncommitted entries are in memory. */
+    private long logEndOffset() {
+        long lastIndex = group.status().lastIndex();
+        List<Entry> last = group.inMemory(lastIndex, lastIndex, 1);
+        return last.isEmpty() ? highWatermark : Math.max(highWatermark, EntryFrame.nextOffset(last.getFirst()));
     }
 
     private Failure unreadable(Exception problem) {

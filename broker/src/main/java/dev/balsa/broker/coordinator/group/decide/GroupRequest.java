@@ -131,6 +131,7 @@ public sealed interface GroupRequest {
         /**
          * @param topicId null to resolve the topic by name
          * @param expected the committed offset that this one must replace, or {@link #NONE}; empty for any
+         * @param isRemoval whether the committed offset is removed instead of replaced; not within a transaction
          */
         public record Offset(
                 String topic,
@@ -139,7 +140,8 @@ public sealed interface GroupRequest {
                 long offset,
                 int leaderEpoch,
                 String metadata,
-                OptionalLong expected) {
+                OptionalLong expected,
+                boolean isRemoval) {
             /** Expects that the group has no offset for the partition. */
             public static final long NONE = -1;
 
@@ -151,6 +153,21 @@ public sealed interface GroupRequest {
                     int leaderEpoch,
                     String metadata) {
                 this(topic, topicId, partition, offset, leaderEpoch, metadata, OptionalLong.empty());
+            }
+
+            public Offset(
+                    String topic,
+                    @Nullable UUID topicId,
+                    int partition,
+                    long offset,
+                    int leaderEpoch,
+                    String metadata,
+                    OptionalLong expected) {
+                this(topic, topicId, partition, offset, leaderEpoch, metadata, expected, false);
+            }
+
+            public static Offset removal(String topic, int partition) {
+                return new Offset(topic, null, partition, 0, CommittedOffset.NO_EPOCH, "", OptionalLong.empty(), true);
             }
 
             public TopicCatalog.@Nullable Topic findTopic(TopicCatalog catalog) {

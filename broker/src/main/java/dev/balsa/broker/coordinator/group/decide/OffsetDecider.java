@@ -39,11 +39,14 @@ final class OffsetDecider {
         Group group = state.group(commit.group());
         List<@Nullable Failure> failures = new ArrayList<>();
         SortedMap<PartitionKey, CommittedOffset> accepted = new TreeMap<>();
+        SortedSet<PartitionKey> removed = new TreeSet<>();
         for (GroupRequest.Commit.Offset offset : commit.offsets()) {
             try {
                 PartitionKey partition = resolve(offset, catalog);
                 checkOwner(member, commit, partition);
-                if (!isSuperseded(group, member, commit, partition)) {
+                if (offset.isRemoval()) {
+                    removed.add(partition);
+                } else if (!isSuperseded(group, member, commit, partition)) {
                     checkExpected(group, partition, offset, isPending(state, commit.group(), partition));
                     accepted.put(partition, accepted(offset, member, commit));
                 }
@@ -52,8 +55,14 @@ final class OffsetDecider {
                 failures.add(e.failure());
             }
         }
-        List<GroupRecord> records =
-                accepted.isEmpty() ? List.of() : List.of(new OffsetsCommitted(commit.group(), accepted));
+        List<GroupRecord> records = new ArrayList<>();
+        if (!accepted.isEmpty()) {
+            records.add(new OffsetsCommitted(commit.group(), accepted));
+        }
+        if (group != null) {
+            removed.removeIf(partition -> !group.offsets().containsKey(partition));
+            records.addAll(removal(group, removed));
+        }
         return Decision.ofParts(records, failures);
     }
 
