@@ -5,6 +5,7 @@ import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
 import dev.balsa.raft.membership.Configuration;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -129,7 +130,7 @@ record SegmentSummary(
                 || nextOffset < header.baseOffset()
                 || logStartOffset < 0
                 || segmentBytes < 0
-                || lastKind > EntryKind.MARKER.code()) {
+                || !isKindOrNone(lastKind)) {
             throw new CorruptMetadataException("summary field out of range");
         }
         return new SegmentSummary(
@@ -146,6 +147,10 @@ record SegmentSummary(
                 new ControlState(logStartOffset, segmentBytes),
                 terms(in, termCount),
                 configurations(in));
+    }
+
+    private static boolean isKindOrNone(int code) {
+        return code == 0 || Arrays.stream(EntryKind.values()).anyMatch(kind -> kind.code() == code);
     }
 
     private static List<TermStart> terms(ByteBuffer in, int count) throws CorruptMetadataException {

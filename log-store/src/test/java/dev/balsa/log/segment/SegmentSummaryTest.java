@@ -1,0 +1,32 @@
+package dev.balsa.log.segment;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.log.EntryKind;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class SegmentSummaryTest {
+    @Test
+    void a_segment_may_end_with_any_kind_of_entry() throws CorruptMetadataException {
+        for (EntryKind kind : EntryKind.values()) {
+            SegmentSummary summary = endingWith(kind.code());
+            assertEquals(summary, SegmentSummary.decode(ByteBuffer.wrap(summary.encode())), kind.name());
+        }
+    }
+
+    @Test
+    void an_unknown_kind_is_corrupt() {
+        ByteBuffer encoded = ByteBuffer.wrap(endingWith(Byte.MAX_VALUE).encode());
+        assertThrows(CorruptMetadataException.class, () -> SegmentSummary.decode(encoded));
+    }
+
+    private static SegmentSummary endingWith(int kind) {
+        SegmentHeader header = new SegmentHeader(new GroupId(7), LogPrefix.EMPTY);
+        return new SegmentSummary(
+                header, 1, 1, kind, 0, 200, 0, -1, 5, 5, new ControlState(0, 0), List.of(), List.of());
+    }
+}
