@@ -4,8 +4,13 @@ import dev.balsa.bench.WorkDirectory;
 import dev.balsa.bench.compare.KafkaCluster;
 import dev.balsa.broker.config.PortBlock;
 import dev.balsa.chaos.cluster.ProcessCluster;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import org.HdrHistogram.Histogram;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -25,21 +30,37 @@ public final class CompactionBenchmark {
     }
 
     private void run() throws Exception {
-        System.out.println("| Broker | Keys | Records | Seconds | Quiet p99, ms | p99 while cleaning, ms | Ratio |");
+        System.out.println(
+                "| Broker | Keys | Seconds | Records/s | Quiet p50 / p99 / max, ms | While cleaning, ms | Ratio of p99 |");
         System.out.println("|---|--:|--:|--:|--:|--:|--:|");
+        Map<String, Double> seconds = new HashMap<>();
         for (String subject : subjects) {
             CompactionRun.Result result = measure(subject);
+            seconds.put(subject, result.seconds());
             System.out.printf(
                     Locale.ROOT,
-                    "| %s | %,d | %,d | %.1f | %.2f | %.2f | %.2f |%n",
+                    "| %s | %,d | %.1f | %,.0f | %s | %s | %.2f |%n",
                     subject,
                     keys,
-                    result.records(),
                     result.seconds(),
-                    result.quietP99Ms(),
-                    result.cleaningP99Ms(),
-                    result.cleaningP99Ms() / result.quietP99Ms());
+                    result.records() / result.seconds(),
+                    summary(result.quiet()),
+                    summary(result.cleaning()),
+                    ms(result.cleaning(), 99) / ms(result.quiet(), 99));
         }
+        Double balsa = seconds.get("balsa");
+        Double kafka = seconds.get("kafka");
+        if (balsa != null && kafka != null) {
+            System.out.printf(Locale.ROOT, "%nBalsa cleans %.2f times as fast as Kafka.%n", kafka / balsa);
+        }
+    }
+
+    private static String summary(Histogram nanos) {
+        return String.format(Locale.ROOT, "%.2f / %.2f / %.0f", ms(nanos, 50), ms(nanos, 99), ms(nanos, 100));
+    }
+
+    private static double ms(Histogram nanos, double percentile) {
+        return nanos.getValueAtPercentile(percentile) / 1e6;
     }
 
     private CompactionRun.Result measure(String subject) throws Exception {
@@ -57,7 +78,8 @@ public final class CompactionBenchmark {
                     try (PortBlock ports = PortBlock.reserve();
                             KafkaCluster broker = new KafkaCluster(
                                     work.path(),
-                                    System.getProperty("kafka.classpath", ""),
+                                    Files.readString(Path.of(System.getProperty("kafka.classpath", "")))
+                                            .strip(),
                                     ports.first(),
                                     1,
                                     List.of("log.cleaner.backoff.ms=100"),

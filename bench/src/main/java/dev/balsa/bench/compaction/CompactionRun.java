@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.HdrHistogram.Histogram;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -39,9 +40,10 @@ final class CompactionRun {
 
     private static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final Duration QUIET = Duration.ofSeconds(10);
-    private static final Duration TIMEOUT = Duration.ofMinutes(15);
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-    record Result(long records, double seconds, double quietP99Ms, double cleaningP99Ms) {}
+    /** The histograms hold produce latencies in nanoseconds. */
+    record Result(long records, double seconds, Histogram quiet, Histogram cleaning) {}
 
     private final String bootstrap;
     private final int keys;
@@ -69,8 +71,20 @@ final class CompactionRun {
             // Otherwise the writeback of the records would disturb both measurements.
             new ProcessBuilder("sync").start().waitFor();
             consumer.assign(List.of(KEYS));
-            p99Ms(probe, () -> Await.pause(QUIET));
-            double quietMs = p99Ms(probe, () -> Await.pause(QUIET));
+            BooleanSupplier isCleaned = () -> {
+                Await.pause(Duration.ofMillis(100));
+                return firstOffsetFrom(consumer, lastOffset - 1) == lastOffset;
+            };
+            // The quiet phase polls as well, so that cleaning is the only difference. Its first run is a warm-up.
+            Runnable idle = () -> {
+                long endNanos = System.nanoTime() + QUIET.toNanos();
+                Await.untilRemote(
+                        "the end of the quiet phase",
+                        TIMEOUT,
+                        () -> !isCleaned.getAsBoolean() && System.nanoTime() - endNanos >= 0);
+            };
+            latencies(probe, idle);
+            Histogram quiet = latencies(probe, idle);
 
             long startNanos = System.nanoTime();
             var compact = new AlterConfigOp(new ConfigEntry("cleanup.policy", "compact"), AlterConfigOp.OpType.SET);
@@ -78,22 +92,19 @@ final class CompactionRun {
                             Map.of(new ConfigResource(ConfigResource.Type.TOPIC, KEYS.topic()), List.of(compact)))
                     .all()
                     .get();
-            double cleaningMs = p99Ms(
-                    probe,
-                    () -> Await.untilRemote("the end of compaction", TIMEOUT, () -> {
-                        Await.pause(Duration.ofMillis(100));
-                        return firstOffsetFrom(consumer, lastOffset - 1) == lastOffset;
-                    }));
+            Histogram cleaning = latencies(
+                    probe, () -> Await.untilRemote("the end of compaction", TIMEOUT, isCleaned::getAsBoolean));
             double seconds = (System.nanoTime() - startNanos) / 1e9;
             requireOneRecordPerKey(lastOffset);
-            return new Result(lastOffset + 1, seconds, quietMs, cleaningMs);
+            return new Result(lastOffset + 1, seconds, quiet, cleaning);
         }
     }
 
     /** Returns the offset of the last record, which supersedes the one before it. Padding then closes its segment. */
     private long fill() throws Exception {
         SplittableRandom random = new SplittableRandom(1);
-        try (var producer = producer(Map.of("batch.size", 128 << 10, "linger.ms", 50))) {
+        // With a larger buffer, this JVM spends most of its time copying the futures of buffered records.
+        try (var producer = producer(Map.of("batch.size", 128 << 10, "linger.ms", 50, "buffer.memory", 1 << 20))) {
             for (int key = 0; key < keys; key++) {
                 var _ = producer.send(record(key, VALUE_BYTES));
                 if (key % KEYS_PER_UPDATE == 0) {
@@ -147,7 +158,7 @@ final class CompactionRun {
     }
 
     /** Sends a small record at a fixed rate while the task runs. Latency counts from the time at which a record was due. */
-    private static double p99Ms(KafkaProducer<byte[], byte[]> probe, Runnable task) {
+    private static Histogram latencies(KafkaProducer<byte[], byte[]> probe, Runnable task) {
         Histogram latencies = new Histogram(3);
         AtomicReference<Exception> failure = new AtomicReference<>();
         CompletableFuture<Void> done =
@@ -167,7 +178,7 @@ final class CompactionRun {
         if (failure.get() != null) {
             throw new IllegalStateException("a write failed", failure.get());
         }
-        return latencies.getValueAtPercentile(99) / 1e6;
+        return latencies;
     }
 
     private KafkaProducer<byte[], byte[]> producer(Map<String, Object> more) {
