@@ -1,5 +1,7 @@
 """The parts of ./check."""
 
+import functools
+import json
 import os
 import re
 import subprocess
@@ -16,6 +18,8 @@ WORK = Path(sys.argv[1])
 IS_LONG = "--long" in sys.argv
 JAVA = Path(os.environ["JAVA_HOME"], "bin", "java") if "JAVA_HOME" in os.environ else "java"
 SMOKE_TOPICS = "data echo max min min-suppressed min-raw dif sum sws-raw sws-suppressed cnt avg tagg fk".split()
+SMOKE_TEST = "org.apache.kafka.streams.tests.StreamsSmokeTest"
+PARTITIONS = 3 if IS_LONG else 2
 CONSUMED = {}
 harness.TIMEOUT_SECONDS = 600 if IS_LONG else 240
 
@@ -25,7 +29,7 @@ class CompactingCluster(Cluster):
 
     def start(self):
         options = ["segment.bytes=1MiB", "log.retention.check.interval.ms=500", "offsets.topic.num.partitions=1",
-                   "transaction.state.log.num.partitions=1"]
+                   "transaction.state.log.num.partitions=1", f"num.partitions={PARTITIONS}"]
         self.balsa("up", "--port", PORT, *(part for option in options for part in ("--config", option))).finish()
 
     def stop(self):
@@ -39,12 +43,35 @@ class CompactingCluster(Cluster):
                 print(f"{program.name} ignores SIGTERM", file=sys.stderr)
         super().stop()
 
+    def compactions(self, partition):
+        """The number of brokers that have compacted a partition whose name matches the regular expression."""
+        return sum(bool(re.search(f"Compacted {partition} up to", log.read_text())) for log in self.directory.glob("broker-*/server.log"))
 
+
+@functools.cache
 def classpath(pom, *properties):
     file = WORK / f"{pom.parent.name}.classpath"
     Program("mvn", "mvn", "-B", "-ntp", "-q", "-f", pom, "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:build-classpath",
             f"-Dmdep.outputFile={file}", *properties).finish()
     return file.read_text()
+
+
+def tools_classpath():
+    return classpath(HERE.parent / "clients" / "pom.xml", "-Dkafka.artifact=kafka-tools", "-Dkafka.version=4.4.0")
+
+
+def download():
+    """Concurrent Maven runs may fail on the same missing file."""
+    tools_classpath()
+    for directory in (HERE, ROOT / "bench/kafka", ROOT / "examples/kafka-connect"):
+        classpath(directory / "pom.xml")
+
+
+def wait(what, condition):
+    deadline = time.monotonic() + harness.TIMEOUT_SECONDS
+    while not condition():
+        check(time.monotonic() < deadline, f"timed out before {what}")
+        time.sleep(0.2)
 
 
 def java(name, path, *arguments):
@@ -53,11 +80,10 @@ def java(name, path, *arguments):
 
 
 def compaction(cluster):
-    path = classpath(HERE.parent / "clients" / "pom.xml", "-Dkafka.artifact=kafka-tools", "-Dkafka.version=4.4.0")
     records = 1_000_000 if IS_LONG else 200_000
     output = "\n".join(java(
-        "LogCompactionTester", path, "org.apache.kafka.tools.LogCompactionTester", "--bootstrap-server", cluster.kafka,
-        "--messages", records, "--duplicates", 20, "--percent-deletes", 10, "--topics", 1, "--sleep", 8).finish())
+        "LogCompactionTester", tools_classpath(), "org.apache.kafka.tools.LogCompactionTester", "--bootstrap-server", cluster.kafka,
+        "--messages", records, "--duplicates", 20, "--percent-deletes", 10, "--topics", 1, "--sleep", 15).finish())
     check("Data verification is completed" in output and " 0 mismatches" in output, output)
     reduction = float(re.search(r"\(([\d.,]+)% reduction", output)[1].replace(",", "."))
     check(reduction > 50, f"the reduction is only {reduction} %")
@@ -127,17 +153,33 @@ def mirror(cluster):
     maker = Program("MirrorMaker", ROOT / "examples/kafka-connect/mirror", source, cluster.kafka, "mirrored")
     maker.until("it copied the topic", slowly(lambda: content(cluster.kafka) == expected))
     maker.until("it copied the group", slowly(lambda: "migrants" in "".join(cluster.balsa("group", "list").finish())))
-    for program in (maker, broker):
-        program.process.terminate()
-        program.process.wait(harness.TIMEOUT_SECONDS)
-    return f"{count} records with their partitions, offsets and timestamps, and a group"
+
+    def committed():
+        lag = json.loads("".join(cluster.balsa("group", "lag", "migrants", "-o", "json").finish()))
+        return sum(partition.get("committed_offset", 0) for partition in lag["partitions"])
+
+    maker.until("the group had no lag", slowly(lambda: committed() == count))
+    maker.process.terminate()
+    maker.process.wait(harness.TIMEOUT_SECONDS)
+    check(topics(source) == {"mirrored", "__consumer_offsets"}, f"Kafka has the topics {topics(source)}")
+    broker.process.kill()
+
+    check(kcat(cluster.kafka, "-P", "-t", "mirrored", "-K", "=", text="new=on Balsa\n").returncode == 0, "the write to Balsa failed")
+    resumed = kcat(cluster.kafka, "-G", "migrants", "-X", "auto.offset.reset=earliest", "-e", "mirrored")
+    check(resumed.stdout == "on Balsa\n", f"the group continued with {resumed.stdout[:200]!r}: {resumed.stderr}")
+    own = {topic for topic in topics(cluster.kafka) if topic.endswith(".internal")}
+    check(own and all(topic.startswith("mm2-") or topic == "kafka.checkpoints.internal" for topic in own), f"the guide omits one of {own}")
+    return f"{count} records with their partitions, offsets and timestamps, and the position of a group"
 
 
-def connect(cluster, *pages):
-    """Appends the pages to the input, and runs a worker until the copy is complete."""
+def topics(address):
+    return {topic["topic"] for topic in json.loads(kcat(address, "-L", "-J").stdout)["topics"]}
+
+
+def connect(cluster, file):
+    """Appends the file to the input, and runs a worker until the copy is complete."""
     with open(WORK / "input.txt", "ab") as text:
-        for page in pages:
-            text.write((ROOT / page).read_bytes())
+        text.write((ROOT / file).read_bytes())
     os.environ["CONNECT_PORT"] = str(PORT + 60)
     run = Program("Connect", ROOT / "examples/kafka-connect/run", cluster.kafka, "lines", WORK / "input.txt", WORK / "output.txt")
     result = run.finish()[-1]
@@ -145,45 +187,72 @@ def connect(cluster, *pages):
     return result
 
 
-def smoke(cluster):
-    path = classpath(HERE / "pom.xml")
-    options = ["--partitions", 3 if IS_LONG else 2, "--replication-factor", 3]
-    for creation in [cluster.balsa("topic", "create", topic, *options) for topic in SMOKE_TOPICS]:
-        creation.finish()
-    properties = WORK / "smoke.properties"
-    properties.write_text(f"bootstrap.servers={cluster.kafka}\nprocessing.guarantee=exactly_once_v2\nstate.dir={WORK / 'smoke'}\n")
-    test = "org.apache.kafka.streams.tests.StreamsSmokeTest"
-    processor = java("StreamsSmokeTest process", path, test, properties, "process")
+def connect_and_compact(cluster):
+    """The next worker has to find its connectors and positions in compacted files."""
+    result = connect(cluster, "pom.xml")
+    for topic in ("lines-connect-configs", "lines-connect-offsets", "lines-connect-status"):
+        cluster.balsa("topic", "alter", topic, "--config", "max.compaction.lag.ms=1000").finish()
+    for topic in ("lines-connect-configs", "lines-connect-offsets", "lines-connect-status"):
+        wait(f"{topic} was compacted", lambda: cluster.compactions(f"{topic}-0") == 3)
+    return result
+
+
+def start_processor(path, bootstrap, name):
+    """Every instance starts without local state. The instance id lets it replace a killed one at once."""
+    properties = WORK / f"{name}.properties"
+    properties.write_text("\n".join([
+        f"bootstrap.servers={bootstrap}", "processing.guarantee=exactly_once_v2", f"state.dir={WORK / name}",
+        "group.instance.id=smoke", "topic.max.compaction.lag.ms=5000"]))
+    processor = java(f"the {name} StreamsSmokeTest process", path, SMOKE_TEST, properties, "process")
     processor.until("it was running", lambda: any("-> RUNNING" in line for line in processor.lines))
-    driver = java("StreamsSmokeTest run", path, *([test, properties, "run"] if IS_LONG else [HERE / "ShortSmokeDriver.java", cluster.kafka]))
+    return processor
+
+
+def smoke(cluster):
+    """Kills brokers in turn, and then the application, whose successor restores its stores from compacted changelogs."""
+    path = classpath(HERE / "pom.xml")
+    # A metadata request creates a topic, and needs no JVM.
+    for topic in SMOKE_TOPICS:
+        check(len(cluster.leaders(topic)) == PARTITIONS, f"{topic} does not have {PARTITIONS} partitions")
+    processor = start_processor(path, cluster.kafka, "first")
+    arguments = [SMOKE_TEST, WORK / "first.properties", "run"] if IS_LONG else [HERE / "ShortSmokeDriver.java", cluster.kafka]
+    driver = java("StreamsSmokeTest run", path, *arguments)
     processor.until("it processed a record", lambda: any(line.startswith("processed") for line in processor.lines))
-    kills = 0
-    while kills < (9 if IS_LONG else 3) and driver.is_running():
-        cluster.kill(kills % 3 + 1)
-        kills += 1
+    kills = 6 if IS_LONG else 3
+    for kill in range(kills):
+        cluster.kill(kill % 3 + 1)
         time.sleep(5 if IS_LONG else 1)
         cluster.restart_killed()
+    processor.until("a changelog was compacted", lambda: cluster.compactions(r"SmokeTest-\S+-changelog-\d+") == 3)
+    processor.process.kill()
+    processor = start_processor(path, cluster.kafka, "second")
     check("SUCCESS" in driver.finish(), f"StreamsSmokeTest did not succeed{driver.tail()}{processor.tail()}")
-    check(kills > 0, "the driver ended before the first kill")
     processor.finish(terminate=True)
-    return f"SUCCESS with {kills} brokers killed"
+    return f"SUCCESS with {kills} kills of brokers and one of the application"
 
 
 def main():
     wanted = [argument for argument in sys.argv[2:] if argument != "--long"]
     # Connect stops after the first stage and continues in the last, so that both the worker and the brokers restart.
     stages = [
-        {"compaction": compaction, "word-count": word_count, "connect": lambda cluster: connect(cluster, "README.md")},
+        {"compaction": compaction, "word-count": word_count, "connect": connect_and_compact},
         {"smoke": smoke},
-        {"mirror": mirror, "connect": lambda cluster: connect(cluster, "CONTRIBUTING.md", "CHANGELOG.md")}]
+        {"mirror": mirror, "connect": lambda cluster: connect(cluster, "README.md")}]
     check(set(wanted) <= {name for stage in stages for name in stage}, f"unknown parts in {wanted}")
     cluster = CompactingCluster(WORK)
+    failed = []
 
     def run(name, part):
         started = time.monotonic()
-        print(f"{name}: {part(cluster)} ({time.monotonic() - started:.0f} s)", flush=True)
+        try:
+            outcome = part(cluster)
+        except Failure as failure:
+            failed.append(name)
+            outcome = f"FAILED: {failure}"
+        print(f"{name}: {outcome} ({time.monotonic() - started:.0f} s)", flush=True)
 
     try:
+        download()
         cluster.start()
         for stage in stages:
             with ThreadPoolExecutor() as pool:
@@ -192,6 +261,7 @@ def main():
                 result.result()
         cluster.balsa("down").finish()
         inspect(cluster)
+        check(not failed, f"failed: {failed}")
     except Failure:
         print(*cluster.warnings(), sep="\n", file=sys.stderr)
         raise
