@@ -144,7 +144,7 @@ record Call(BrokerApi api, RequestContext context, Query query, boolean isRelaye
     }
 
     private List<Integer> brokerIds() throws FailureException {
-        return api.metadata().describe(context, List.of()).brokers().stream()
+        return api.metadata().describeBrokers(context).brokers().stream()
                 .map(broker -> broker.registration().id())
                 .toList();
     }

@@ -25,7 +25,10 @@ public record LogStoreSettings(
         long memoryBytes,
         long reserveBytes,
         boolean preallocatesJournal) {
-    /** An upper estimate of the journal space that one idle group occupies after a checkpoint. */
+    /**
+     * An estimate of the journal space that one idle group occupies after a checkpoint. An empty group with eight no-ops, five
+     * voters and the longest topic name takes twice as much.
+     */
     static final int JOURNAL_BYTES_PER_GROUP = 512;
 
     private static final long DEFAULT_RESERVE_BYTES = 64L << 20;

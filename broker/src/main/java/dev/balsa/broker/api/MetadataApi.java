@@ -112,6 +112,11 @@ public final class MetadataApi {
                 topics.filter(topic -> access.mayDescribeTopic(topic.name())).toList(),
                 errors);
     }
+    /** As {@link #describe}, without visiting any topic. */
+    public View describeBrokers(RequestContext context) throws FailureException {
+        return describe(context, List.of(""));
+    }
+
     /** Resolves a topic id for a front end. Authorizes nothing, so the result must not reach the client. */
     public @Nullable TopicImage topic(UUID id) {
         return metadata.image().topic(id);

@@ -133,7 +133,7 @@ public final class OrphanedTransactions {
     /** Skips participants that cannot serve reads. */
     private CompletableFuture<List<Open>> findOpen() {
         List<CompletableFuture<List<Open>>> parts = new ArrayList<>();
-        for (PartitionReplica replica : replicas.all()) {
+        for (PartitionReplica replica : replicas.withOpenTransactions()) {
             if (replica.view().leads()) {
                 CompletableFuture<List<Open>> part = new CompletableFuture<>();
                 replica.openTransactions(

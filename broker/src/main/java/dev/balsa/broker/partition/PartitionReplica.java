@@ -52,6 +52,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -73,6 +74,7 @@ public final class PartitionReplica implements TransactionParticipant {
     private final Leadership leadership;
     private final CommittedProducers producers;
     private final AbortedMemory.Share abortedMemory;
+    private final Set<GroupId> withOpenTransactions;
     private final ProducePath produces;
     private final ReadPath reads;
     private final ProducerStateSaver saver;
@@ -86,6 +88,7 @@ public final class PartitionReplica implements TransactionParticipant {
     private final Listener listener = new Listener();
 
     private final PartitionSettings settings;
+    private boolean hasOpenTransactions;
     private volatile boolean isMember;
     private volatile long appliedIndex;
 
@@ -98,7 +101,8 @@ public final class PartitionReplica implements TransactionParticipant {
             PartitionPorts ports,
             ProducerStateStore.Saved saved,
             UncommittedBytes brokerBudget,
-            AbortedMemory.Share abortedMemory) {
+            AbortedMemory.Share abortedMemory,
+            Set<GroupId> withOpenTransactions) {
         GroupDescriptor descriptor = log.descriptor();
         this.group = group;
         this.log = log;
@@ -111,6 +115,7 @@ public final class PartitionReplica implements TransactionParticipant {
         this.producers = new CommittedProducers(settings.maxProducers(), settings.producerExpiryMs(), saved);
         this.appliedIndex = saved.appliedIndex();
         this.abortedMemory = abortedMemory;
+        this.withOpenTransactions = withOpenTransactions;
         this.reads =
                 new ReadPath(group, log, partition, leadership, producers, settings, ports.clock(), ports.coldReads());
         this.produces = new ProducePath(
@@ -278,8 +283,19 @@ public final class PartitionReplica implements TransactionParticipant {
         });
     }
 
+    private void publishOpenTransactions() {
+        boolean hasOpen = !leadership.isHalted() && producers.transactions().openCount() > 0;
+        if (hasOpen && !hasOpenTransactions) {
+            withOpenTransactions.add(group.id());
+        } else if (!hasOpen && hasOpenTransactions) {
+            withOpenTransactions.remove(group.id());
+        }
+        hasOpenTransactions = hasOpen;
+    }
+
     private void publish() {
         compaction.update();
+        publishOpenTransactions();
         appliedIndex = producers.appliedIndex();
         abortedMemory.set(
                 leadership.isHalted() ? 0 : producers.transactions().aborted().sizeBytes());
@@ -325,6 +341,7 @@ public final class PartitionReplica implements TransactionParticipant {
             }
             if (leadership.isLeader() && !remainsLeader) {
                 produces.onBecomeLeader();
+                retention.onBecomeLeader();
             }
             publish();
             compaction.onMembersChanged();

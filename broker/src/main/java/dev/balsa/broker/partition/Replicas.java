@@ -12,8 +12,11 @@ import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.RaftHost;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The registry of this broker's partition replicas. Thread-safe. */
@@ -24,6 +27,7 @@ public final class Replicas {
     private final AbortedMemory aborted;
     private final ConcurrentSkipListMap<GroupId, PartitionReplica> byGroup = new ConcurrentSkipListMap<>();
     private final ConcurrentHashMap<PartitionId, PartitionReplica> byPartition = new ConcurrentHashMap<>();
+    private final Set<GroupId> withOpenTransactions = new ConcurrentSkipListSet<>();
 
     public Replicas(RaftHost host, PartitionPorts ports) {
         this(host, ports, UncommittedBytes.LIMIT_BYTES, AbortedMemory.LIMIT_BYTES);
@@ -55,8 +59,8 @@ public final class Replicas {
         log.maintenance().retainFrom(ports.producerStates().durableIndex(group) + 1);
         ReplicaHolder holder = new ReplicaHolder();
         host.start(log, raft, new PartitionEntryFactory(ports.wallClock()), appliedIndex, handle -> {
-            PartitionReplica replica =
-                    new PartitionReplica(handle, log, settings, ports, saved, uncommitted, aborted.new Share());
+            PartitionReplica replica = new PartitionReplica(
+                    handle, log, settings, ports, saved, uncommitted, aborted.new Share(), withOpenTransactions);
             holder.replica = replica;
             return replica.listener();
         });
@@ -98,6 +102,13 @@ public final class Replicas {
     /** Returns all replicas, ordered by group id. */
     public List<PartitionReplica> all() {
         return List.copyOf(byGroup.values());
+    }
+
+    /** Returns the replicas that have an open transaction, ordered by group id. Does not visit the others. */
+    public List<PartitionReplica> withOpenTransactions() {
+        return withOpenTransactions.stream()
+                .flatMap(group -> Stream.ofNullable(find(group)))
+                .toList();
     }
 
     /** Captures the replica, which can only be constructed inside the host's start callback. */

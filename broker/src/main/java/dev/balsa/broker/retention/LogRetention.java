@@ -88,6 +88,18 @@ public final class LogRetention {
         return Math.max(POLL_INTERVAL_NANOS, followUps > 0 ? 0 : checkedNanos + checkNanos - nowNanos);
     }
 
+    /**
+     * Sets the segment size of an empty log ahead of the first write. The records that arrive before the first check would
+     * otherwise share one segment of the default size, which retention can only delete as a whole.
+     */
+    public void onBecomeLeader() {
+        RetentionPolicy current = log.storedOffset() == 0 ? policy.get().orElse(null) : null;
+        if (current != null && current.segmentBytes() != log.maintenance().segmentBytes()) {
+            control.append(EntryKind.ROLL, ControlPayload.roll(current.segmentBytes()));
+            awaitLastEntry();
+        }
+    }
+
     public void tick(long nowNanos) {
         isSettled = false;
         if (hasPolled && nowNanos - lastPollNanos < POLL_INTERVAL_NANOS) {
@@ -131,8 +143,12 @@ public final class LogRetention {
         // A roll takes effect with the next entry, and the closed segment should not wait a whole interval after that.
         followUps = compacts ? Math.floorMod(followUps - 1, MAX_FOLLOW_UPS + 1) : 0;
         if (plan.rolls() || plan.advancesLogStart() || compacts) {
-            awaitedIndex = group.status().lastIndex();
-            awaitedTerm = group.status().term();
+            awaitLastEntry();
         }
+    }
+
+    private void awaitLastEntry() {
+        awaitedIndex = group.status().lastIndex();
+        awaitedTerm = group.status().term();
     }
 }

@@ -27,7 +27,8 @@ import org.junit.jupiter.api.Test;
 
 /** Retention in a partition replica: control entries, segment pinning and the effect on reads. */
 class LogRetentionTest {
-    private static final RetentionPolicy POLICY = new RetentionPolicy(1_000, -1, 2 << 20, 60_000);
+    private static final RetentionPolicy POLICY =
+            new RetentionPolicy(1_000, -1, FakeLogMaintenance.SEGMENT_BYTES, 60_000);
 
     private final ReplicaFixture fixture = new ReplicaFixture();
     private final FakeLogMaintenance maintenance = fixture.group.log().maintenance();
@@ -92,6 +93,22 @@ class LogRetentionTest {
         fixture.retention.policy(new RetentionPolicy(5, 5, 1 << 20, 5));
         tickAfterMs(1_000);
         assertEquals(checks + 2, maintenance.checks.size(), "a policy change applies immediately");
+    }
+
+    @Test
+    void segmentSizeOfANewPartitionPrecedesItsFirstRecord() {
+        fixture.retention.policy(new RetentionPolicy(-1, -1, 1 << 20, 60_000));
+        fixture.group.lead(1);
+        fixture.produce(Batches.plain("first"), Acks.NONE);
+
+        assertEquals(
+                List.of(EntryKind.NOOP, EntryKind.ROLL, EntryKind.DATA),
+                fixture.group.entries().stream().map(Entry::kind).toList());
+        assertEquals(1 << 20, ControlPayload.segmentBytes(controls().getFirst()));
+
+        fixture.group.commitAll();
+        tickAfterMs(1_000);
+        assertEquals(List.of(), maintenance.checks, "a check would repeat the roll until it is in a segment");
     }
 
     @Test

@@ -56,6 +56,18 @@ class TransactionWriteTest {
     }
 
     @Test
+    void replicaIsListedOnlyWhileItHasAnOpenTransaction() {
+        assertEquals(List.of(), fixture.replicas.withOpenTransactions());
+        write(0, 0);
+        fixture.group.commitAll();
+        assertEquals(List.of(fixture.replica), fixture.replicas.withOpenTransactions());
+
+        var _ = fixture.mark(PRODUCER, 0, true);
+        fixture.group.commitAll();
+        assertEquals(List.of(), fixture.replicas.withOpenTransactions());
+    }
+
+    @Test
     void refusedRegistrationFailsTheBatchAndItsPipeline() {
         fixture.coordinator.responds = false;
         WritePipeline stream = new WritePipeline();

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 
 /** Returns scripted retention plans and records the calls it receives. */
 public final class FakeLogMaintenance implements LogMaintenance {
+    public static final long SEGMENT_BYTES = 2 << 20;
     public static final RetentionPlan NOTHING = new RetentionPlan(RetentionPlan.NONE, RetentionPlan.NONE);
 
     /** The arguments of one retention check. */
@@ -85,6 +86,11 @@ public final class FakeLogMaintenance implements LogMaintenance {
     @Override
     public long missingCompactedOffset() {
         return 0;
+    }
+
+    @Override
+    public long segmentBytes() {
+        return SEGMENT_BYTES;
     }
 
     @Override

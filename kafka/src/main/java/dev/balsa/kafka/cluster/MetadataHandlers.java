@@ -67,7 +67,7 @@ public final class MetadataHandlers {
         }
         if (body.topics() == null || (request.version() == 0 && body.topics().isEmpty())) {
             MetadataApi.View view = request.api().metadata().describe(request, List.of());
-            return CompletableFuture.completedFuture(response(request, view, view.topics()));
+            return CompletableFuture.completedFuture(response(request, view));
         }
         Set<String> names = new LinkedHashSet<>();
         Set<Uuid> ids = new LinkedHashSet<>();
@@ -96,8 +96,10 @@ public final class MetadataHandlers {
         ids.stream()
                 .flatMap(id -> Stream.ofNullable(request.cluster().topic(id)))
                 .forEach(topic -> wanted.add(topic.name()));
-        MetadataApi.View view = request.api().metadata().describe(request, List.copyOf(wanted));
-        MetadataResponseData response = response(request, view, wanted.isEmpty() ? List.of() : view.topics());
+        MetadataApi.View view = wanted.isEmpty()
+                ? request.api().metadata().describeBrokers(request)
+                : request.api().metadata().describe(request, List.copyOf(wanted));
+        MetadataResponseData response = response(request, view);
         Set<Uuid> foundIds =
                 response.topics().stream().map(MetadataResponseTopic::topicId).collect(Collectors.toSet());
         for (String name : names) {
@@ -130,12 +132,12 @@ public final class MetadataHandlers {
         return cause == null || TopicName.isInternal(name) ? Errors.UNKNOWN_TOPIC_OR_PARTITION : KafkaErrors.of(cause);
     }
 
-    private static MetadataResponseData response(KafkaRequest request, MetadataApi.View view, List<TopicImage> topics) {
+    private static MetadataResponseData response(KafkaRequest request, MetadataApi.View view) {
         Map<Integer, Node> nodes = nodes(request, view);
         Set<Integer> live = liveBrokers(view);
         var response =
                 new MetadataResponseData().setClusterId(request.api().identity().clusterId());
-        for (TopicImage topic : topics) {
+        for (TopicImage topic : view.topics()) {
             var described = new MetadataResponseTopic()
                     .setName(topic.name())
                     .setTopicId(KafkaCluster.topicId(topic))
@@ -183,7 +185,7 @@ public final class MetadataHandlers {
         if (body.endpointType() != BROKER_ENDPOINTS) {
             throw Errors.MISMATCHED_ENDPOINT_TYPE.exception("this listener belongs to a broker; use bootstrap.servers");
         }
-        MetadataApi.View view = request.api().metadata().describe(request, List.of());
+        MetadataApi.View view = request.api().metadata().describeBrokers(request);
         Map<Integer, Node> nodes = nodes(request, view);
         Set<Integer> live = liveBrokers(view);
         live.retainAll(nodes.keySet());

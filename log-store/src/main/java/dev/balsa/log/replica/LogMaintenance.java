@@ -32,6 +32,9 @@ public interface LogMaintenance {
      */
     void setServesReaders(boolean enabled);
 
+    /** The size at which a segment rolls, as set by the stored control entries. */
+    long segmentBytes();
+
     /** Bytes in all segments. */
     long sizeBytes();
 

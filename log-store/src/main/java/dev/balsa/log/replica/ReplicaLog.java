@@ -324,6 +324,11 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     }
 
     @Override
+    public long segmentBytes() {
+        return segments.effectiveSegmentBytes();
+    }
+
+    @Override
     public long sizeBytes() {
         return segments.sizeBytes() + compacted.prefix().sizeBytes();
     }
