@@ -145,6 +145,10 @@ public final class Broker implements AutoCloseable {
         return machines.controllerVoters();
     }
 
+    int quiescentReplicas() {
+        return replication.host.quiescentReplicas();
+    }
+
     GrpcPeerTransport peers() {
         return replication.transport;
     }

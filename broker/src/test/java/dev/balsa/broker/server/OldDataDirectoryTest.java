@@ -6,10 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.testing.Batches;
+import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.OffsetSpec;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.log.StoreInspection;
 import dev.balsa.log.io.FileIo;
@@ -26,6 +29,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -36,10 +40,10 @@ import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Opens a data directory written at feature level 1; {@code compatibility/level-1.sh} describes its contents. */
+/** Opens data directories of older versions. The scripts in {@code compatibility} describe their contents. */
 class OldDataDirectoryTest {
-    /** A fixed clock keeps the fixture's offsets and producer state from expiring. */
-    private static final InstantSource WHEN_WRITTEN = InstantSource.fixed(Instant.parse("2026-12-25T12:05:00Z"));
+    private static final Instant LEVEL_1_WRITTEN = Instant.parse("2026-12-25T12:05:00Z");
+    private static final Instant LEVEL_4_WRITTEN = Instant.parse("2026-12-26T11:23:00Z");
 
     private static final int JOURNAL_FORMAT_AT = 62;
 
@@ -47,11 +51,11 @@ class OldDataDirectoryTest {
     private Path directory;
 
     @Test
-    void contentsSurviveOpeningAndRaisingTheFeatureLevel() throws Exception {
+    void level1ContentsSurviveOpeningAndRaisingTheFeatureLevel() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1);
                 BalsaAdmin admin = new BalsaAdmin(Map.of("bootstrap.servers", "127.0.0.1:" + brokers.clientPort(1)))) {
             Path data = brokers.directory(1);
-            extractFixture(data);
+            extractFixture(FeatureLevel.BASELINE, data);
             try (StoreInspection store = StoreInspection.open(new NioFileIo(), data)) {
                 assertTrue(
                         store.replicas().stream()
@@ -59,7 +63,7 @@ class OldDataDirectoryTest {
                         "the fixture needs journal record type 11");
             }
 
-            try (Node _ = start(brokers)) {
+            try (Node _ = start(brokers, LEVEL_1_WRITTEN)) {
                 assertContents(brokers, admin);
                 assertEquals(
                         FeatureLevel.BASELINE,
@@ -70,10 +74,10 @@ class OldDataDirectoryTest {
             }
             assertEquals(3, newestJournalFormat(data), "the old version must still be able to read the journal");
 
-            try (Node _ = start(brokers)) {
+            try (Node _ = start(brokers, LEVEL_1_WRITTEN)) {
                 admin.maintenance().upgradeFeatures(FeatureLevel.LATEST);
             }
-            try (Node _ = start(brokers)) {
+            try (Node _ = start(brokers, LEVEL_1_WRITTEN)) {
                 assertContents(brokers, admin);
                 assertEquals(
                         FeatureLevel.LATEST,
@@ -87,14 +91,62 @@ class OldDataDirectoryTest {
         }
     }
 
-    private static Node start(LocalBrokers brokers) throws Exception {
+    @Test
+    void level4ContentsSurviveOpeningRaisingTheFeatureLevelAndLosingTheStateDatabase() throws Exception {
+        try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1);
+                BalsaAdmin admin = new BalsaAdmin(Map.of("bootstrap.servers", "127.0.0.1:" + brokers.clientPort(1)))) {
+            Path data = brokers.directory(1);
+            extractFixture(FeatureLevel.MEMBERSHIP, data);
+            try (Node _ = start(brokers, LEVEL_4_WRITTEN)) {
+                assertLevel4Contents(brokers, admin);
+                assertEquals(
+                        FeatureLevel.MEMBERSHIP,
+                        admin.maintenance().describeFeatures().level());
+                admin.maintenance().upgradeFeatures(FeatureLevel.LATEST);
+            }
+
+            Files.move(data.resolve("state"), directory.resolve("lost"));
+            try (Node node = start(brokers, LEVEL_4_WRITTEN)) {
+                assertLevel4Contents(brokers, admin);
+                assertEquals(FeatureLevel.LATEST, node.broker().image().featureLevel());
+                assertEquals(
+                        BrokerState.DRAINED, node.broker().image().membership().state(1));
+
+                TransactionCalls client = new TransactionCalls(brokers, 1);
+                client.init("open", 60_000);
+                BrokerCalls.produceWithRetry(brokers, 1, "orders", 0, "new");
+                assertEquals(
+                        List.of("1", "2", "3", "committed", "last", "new"),
+                        client.readCommitted(BrokerCalls.target("orders", 0)));
+            }
+        }
+    }
+
+    private static void assertLevel4Contents(LocalBrokers brokers, BalsaAdmin admin) {
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> admin.describeCluster().isHealthy());
+        TopicPartition orders = new TopicPartition("orders", 0);
+        assertEquals(Map.of(orders, 2L), admin.groups().committed("billing"));
+        assertEquals(
+                List.of("1", "2", "3", "committed", "aborted", "open", "last"),
+                BrokerCalls.fetchAll(brokers, 1, "orders", 0));
+        assertEquals(5, admin.listOffset(orders, new OffsetSpec.Latest(), IsolationLevel.READ_COMMITTED));
+        assertEquals(List.of(), BrokerCalls.fetchAll(brokers, 1, "empty", 0));
+        assertEquals(8, admin.listOffset(new TopicPartition("trimmed", 0), new OffsetSpec.Earliest()));
+        assertEquals(
+                List.of("kept"), new TransactionCalls(brokers, 1).readCommitted(BrokerCalls.target("trimmed", 0), 8));
+    }
+
+    /** @param written stops the clock, so that the fixture's offsets, transactions and producer state do not expire */
+    private static Node start(LocalBrokers brokers, Instant written) throws Exception {
         BrokerPorts machine = BrokerPorts.system();
         return Node.start(
                 BrokerSettings.of(
                         new ConfigReader().overrides(brokers.options(1)).read()),
                 new BrokerPorts(
                         machine.clock(),
-                        WHEN_WRITTEN,
+                        InstantSource.fixed(written),
                         machine.seeds(),
                         machine.files(),
                         machine.ids(),
@@ -138,9 +190,9 @@ class OldDataDirectoryTest {
         return newest;
     }
 
-    private static void extractFixture(Path data) throws IOException {
-        try (ZipInputStream zip =
-                new ZipInputStream(OldDataDirectoryTest.class.getResourceAsStream("/compatibility/level-1.zip"))) {
+    static void extractFixture(int featureLevel, Path data) throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(
+                OldDataDirectoryTest.class.getResourceAsStream("/compatibility/level-" + featureLevel + ".zip"))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 Path path = data.resolve(entry.getName());
                 if (entry.isDirectory()) {

@@ -149,8 +149,12 @@ record TransactionCalls(LocalBrokers brokers, int via) {
 
     /** Waits until the partition has no open transaction, and returns its committed values. */
     List<String> readCommitted(TopicPartition partition) {
+        return readCommitted(partition, 0);
+    }
+
+    List<String> readCommitted(TopicPartition partition, long fromOffset) {
         List<String> values = new ArrayList<>();
-        long[] offset = {0};
+        long[] offset = {fromOffset};
         eventually(() -> {
             FetchedPartition fetched = FetchServiceGrpc.newBlockingStub(brokers.channel(via))
                     .withDeadlineAfter(20, TimeUnit.SECONDS)
