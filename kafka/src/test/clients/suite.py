@@ -186,6 +186,7 @@ def verifiable():
         # Pausing the copier ensures that it still has work when the broker dies.
         copier.process.send_signal(signal.SIGSTOP)
         cluster.kill(cluster.leaders(coordinator)[0])
+        check(copier.events()[-1]["totalProcessed"] < len(batch), f"the copier had finished before the kill{copier.tail()}")
         copier.process.send_signal(signal.SIGCONT)
         copier.finish()
         cluster.restart_killed()
@@ -303,4 +304,5 @@ def main():
         cluster.stop()
 
 
-main()
+if __name__ == "__main__":
+    main()

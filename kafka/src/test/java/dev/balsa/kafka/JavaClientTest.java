@@ -29,6 +29,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
@@ -40,6 +41,13 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.OffsetFetchRequest;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -94,6 +102,41 @@ class JavaClientTest {
             sent.forEach(value -> producer.send(new ProducerRecord<>(partition.topic(), value)));
         }
         assertEquals(sent, values(cluster.read(partition, sent.size(), Map.of())));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 7, 9})
+    void aBrokerThatIsNotTheCoordinatorDisconnectsAConsumerThatFetchesOffsets(int version) throws Exception {
+        String group = "misdirected-" + version;
+        TopicPartition partition = topic(group);
+        Map<TopicPartition, OffsetAndMetadata> offsets = Map.of(partition, new OffsetAndMetadata(0));
+        admin.alterConsumerGroupOffsets(group, offsets).all().get();
+        var asked = new OffsetFetchRequestGroup()
+                .setGroupId(group)
+                .setTopics(List.of(new OffsetFetchRequestTopics().setName(group).setPartitionIndexes(List.of(0))));
+        var batched = new OffsetFetchRequestData().setGroups(List.of(asked));
+        ApiMessage ofConsumer = OffsetFetchRequest.Builder.forTopicNames(batched, false)
+                .build((short) version)
+                .data();
+        var ofAdmin =
+                new OffsetFetchRequestData().setGroups(List.of(asked.duplicate().setTopics(null)));
+
+        eventually(() -> {
+            int served = 0;
+            for (int id = 1; id <= 3; id++) {
+                try (var client = new RawClient(cluster.kafkaPort(id))) {
+                    Errors error = Errors.forCode(client.call(ofAdmin, 9, OffsetFetchResponseData.class)
+                            .groups()
+                            .getFirst()
+                            .errorCode());
+                    client.send(RawClient.frame(ofConsumer, version));
+                    boolean isAnswered = client.receiveOrClosed() != null;
+                    assertEquals(isAnswered ? Errors.NONE : Errors.NOT_COORDINATOR, error);
+                    served += isAnswered ? 1 : 0;
+                }
+            }
+            assertEquals(1, served);
+        });
     }
 
     @Test

@@ -50,7 +50,8 @@ public final class GroupHandlers {
                         .onCoordinator(),
                 ApiHandler.of(ApiKeys.OFFSET_FETCH, 1, 9, OffsetFetchRequestData.class, OffsetFetches::fetch)
                         .onCoordinator()
-                        .withNote("The member id and epoch are ignored."),
+                        .withNote(
+                                "The member id and epoch are ignored. Instead of a retriable error for a consumer's whole group, the connection is closed."),
                 ApiHandler.of(ApiKeys.LIST_GROUPS, 0, 5, ListGroupsRequestData.class, GroupAdministration::list)
                         .onCoordinator()
                         .withNote("A classic group is listed as `PreparingRebalance` in both phases of a rebalance."),

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
@@ -21,6 +22,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopic;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.protocol.Errors;
 
 /** Serves OffsetFetch. Requests for one group are converted to and from the batched form of version 8. */
 final class OffsetFetches {
@@ -32,10 +34,16 @@ final class OffsetFetches {
 
     static CompletableFuture<OffsetFetchResponseData> fetch(KafkaRequest request, OffsetFetchRequestData body) {
         boolean isBatched = request.version() >= BATCHED_VERSION;
-        return Parts.each(
-                        isBatched ? firstOfEachGroup(body.groups()) : List.of(batched(body)),
-                        group -> fetch(request, group, body.requireStable()),
-                        (group, failure) -> failed(request, group, failure))
+        List<OffsetFetchRequestGroup> asked = isBatched ? firstOfEachGroup(body.groups()) : List.of(batched(body));
+        boolean mayBeOfConsumer = asked.size() == 1 && asked.getFirst().topics() != null;
+        return Parts.each(asked, group -> fetch(request, group, body.requireStable()), (group, failure) -> {
+                    Errors error = KafkaErrors.coordinator(failure);
+                    if (mayBeOfConsumer && error.exception() instanceof RetriableException) {
+                        // Failing the whole request closes the connection, which makes every consumer retry.
+                        throw error.exception(failure.message());
+                    }
+                    return failed(request, group, failure);
+                })
                 .thenApply(groups ->
                         isBatched ? new OffsetFetchResponseData().setGroups(groups) : single(groups.getFirst()));
     }

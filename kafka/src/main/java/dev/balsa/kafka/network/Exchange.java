@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.BrokerNotAvailableException;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
@@ -146,6 +147,12 @@ final class Exchange implements KafkaRequest {
         if (key() == ApiKeys.METADATA) {
             // Clients would take the error response for a cluster without brokers or topics.
             connection.close("cannot serve a Metadata request: " + error.getMessage());
+            return null;
+        }
+        if (key() == ApiKeys.OFFSET_FETCH && error instanceof RetriableException) {
+            // After a coordinator error, librdkafka never asks again and never starts to fetch (its issue 5586).
+            // Every client finds the coordinator anew and repeats the request after a disconnect.
+            connection.close("the client must repeat an OffsetFetch request: " + error.getMessage());
             return null;
         }
         return request.getErrorResponse(0, error).data();
