@@ -77,6 +77,7 @@ public final class Profile {
 
     /** @param security replaces the security options, unless the profile is already for this cluster and has some */
     public void save(String bootstrap, Path clusterDirectory, Map<String, String> security) throws IOException {
+        Map<Object, Object> before = Map.copyOf(values);
         if (security.isEmpty()
                 || !clusterDirectory.equals(clusterDirectory())
                 || !values.containsKey(SecurityOptions.SECURITY_PROTOCOL)) {
@@ -85,6 +86,10 @@ public final class Profile {
         }
         values.setProperty(BOOTSTRAP, bootstrap);
         values.setProperty(CLUSTER_DIR, clusterDirectory.toString());
+        // A command that runs while balsa up restarts a broker could read the file half written.
+        if (before.equals(values)) {
+            return;
+        }
         Path parent = file.toAbsolutePath().getParent();
         if (parent != null) {
             Files.createDirectories(parent);
