@@ -10,6 +10,7 @@ const load = (name) => {
 };
 const { asHexDump, asJson, decode, encode, preview } = await load('bytes.js');
 const format = await load('format.js');
+const { fillBackward } = await load('paging.js');
 
 function field(content, shownBytes) {
   const bytes = Buffer.from(content);
@@ -46,4 +47,19 @@ test('an unknown number differs from zero', () => {
   assert.deepEqual([-1, null, 0, 1_234].map(format.count), ['–', '–', '0', '1,234']);
   assert.deepEqual([0, 999, 1_500_000].map(format.bytes), ['0 B', '999 B', '1.5 MB']);
   assert.equal(format.dateTime(9e18), '9000000000000000000');
+});
+
+test('a page before a large gap holds the records next to it', async () => {
+  const offsets = [...Array(100_000).keys(), 3_000_000, 9_000_000];
+  const read = (fromOffset, untilOffset) => {
+    const found = offsets.filter((offset) => offset >= fromOffset && offset < untilOffset).slice(0, 5);
+    const nextOffset = found.length === 5 ? found[4] + 1 : untilOffset;
+    return { records: found.map((offset) => ({ offset })), fromOffset, nextOffset, logStartOffset: 0 };
+  };
+  const before = async (offset) => {
+    const page = await fillBackward(read(offset, offset), 5, read);
+    return [page.fromOffset, page.records.map((record) => record.offset)];
+  };
+  assert.deepEqual(await before(10_000_000), [99_997, [99_997, 99_998, 99_999, 3_000_000, 9_000_000]]);
+  assert.deepEqual(await before(2), [0, [0, 1]]);
 });

@@ -2,6 +2,7 @@ import { get } from '../api.js';
 import { decode, preview } from '../bytes.js';
 import { h, redraw } from '../dom.js';
 import { bytes, count, dateTime, plural, UNKNOWN } from '../format.js';
+import { fillBackward } from '../paging.js';
 import {
   badge,
   button,
@@ -85,7 +86,10 @@ export function recordBrowser(topic, partition, signal) {
     isLoading = true;
     error = selected = null;
     try {
-      const result = await read(start, untilOffset);
+      let result = await read(start, untilOffset);
+      if (result && (start.last || untilOffset)) {
+        result = await fillBackward(result, PAGE_SIZE, (offset, until) => read({ offset }, until));
+      }
       if (!result) return;
       page = { ...result, isNewestFirst };
     } catch (caught) {
