@@ -64,6 +64,7 @@ class Cluster:
     def start(self):
         # The long election timeout prevents elections on a starved machine. A killed leader is replaced sooner.
         options = ["election.timeout.ms=4000", "group.min.session.timeout.ms=1000", "auto.create.topics.enable=false"]
+        options.append("log.retention.check.interval.ms=500")
         if self.identities:
             options += self.identities.prepare_broker_options()
         secure = ["--secure"] if self.identities else []

@@ -220,6 +220,26 @@ def test_seek_discards_prefetched_records(t):
     equal(consumer.read(5), numbers(7, 12))
 
 
+def test_consumer_passes_the_gaps_of_a_compacted_topic(t):
+    topic = t.topic(configs={"cleanup.policy": "compact", "max.compaction.lag.ms": "1", "delete.retention.ms": "0"})
+    producer = t.create("producer")
+    producer.write([record(topic, value, key=key) for key, value in [("a", "1"), ("b", "1"), ("a", "2"), ("b", None)]])
+    consumer = t.reader(group=t.name)
+
+    def offsets_from(offset):
+        consumer.records.clear()
+        consumer.seek(topic=topic, partition=0, offset=offset)
+        poll_until([consumer], lambda: consumer.position(topic=topic, partition=0) == 4, "the end is reached")
+        return [each["offset"] for each in consumer.records]
+
+    until(lambda: offsets_from(0) == [2], "one record is left")
+    equal(offsets_from(3), [])
+    consumer.commit()
+    equal(t.committed(), {0: 4})
+    producer.send(records=[record(topic, "no key")])
+    equal([result["error"]["reason"] for result in producer.flush()], ["INVALID_RECORD"])
+
+
 def test_offset_reset_none_reports_instead_of_skipping(t):
     t.topic()
     t.fill(numbers(0, 3))

@@ -328,6 +328,15 @@ class TransactionClientsTest {
     }
 
     @Test
+    void aNullValueDiffersFromAnEmptyOne() throws IOException {
+        produce(List.of("a:", "b:gone", "c:gone2"), "--null-value", "gone").shows();
+        Run read = balsa("consume", name, "--from", "earliest", "--until-end", "--null-value", "NULL");
+        assertEquals(
+                List.of("", "NULL", "gone2"),
+                read.shows().output().lines().sorted().toList());
+    }
+
+    @Test
     void produceWritesTheWholeInputOrNothing() throws IOException {
         List<String> values =
                 IntStream.range(0, 5_000).mapToObj(Integer::toString).toList();

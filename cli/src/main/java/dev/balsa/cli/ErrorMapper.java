@@ -91,6 +91,8 @@ public final class ErrorMapper {
             case "INVALID_NAME" -> "letters, digits, dot, underscore and hyphen, at most 249 of them";
             case "INVALID_PARTITIONS" -> "balsa topic describe, then a number above the current partition count";
             case "INVALID_CONFIG" -> "balsa topic describe, which shows the options and their values";
+            case "INVALID_RECORD" -> "--key-separator, if the topic is compacted";
+            case "POLICY_VIOLATION" -> "balsa topic describe, which shows the cleanup.policy";
             case "OFFSET_OUT_OF_RANGE" -> "balsa topic offsets";
             case "UNREACHABLE", "UNAVAILABLE" -> "balsa up, or another --bootstrap";
             case "RECORD_TOO_LARGE" -> "smaller records, or a higher topic option max.message.bytes";

@@ -93,9 +93,15 @@ public final class ConsumeCommand implements Callable<Integer> {
                     + "value per line).")
     private String format = "%v\\n";
 
+    @Option(
+            names = "--null-value",
+            paramLabel = "TEXT",
+            description = "Print TEXT for a null value, such as a tombstone's (default: nothing).")
+    private String nullValue = "";
+
     @Override
     public Integer call() throws IOException {
-        RecordFormat template = RecordFormat.parse(format);
+        RecordFormat template = RecordFormat.parse(format, nullValue);
         Map<String, String> options = connection.options();
         // An automatic commit could cover records that were not written.
         options.put("enable.auto.commit", "false");

@@ -14,6 +14,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -31,6 +32,7 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  balsa produce logs --file access.log",
             "  echo 'user1:signed in' | balsa produce events --key-separator :",
+            "  echo 'user1:null' | balsa produce accounts --key-separator : --null-value null",
             "  balsa produce orders --file orders.jsonl --transactional-id nightly-import"
         })
 public final class ProduceCommand implements Callable<Integer> {
@@ -63,6 +65,12 @@ public final class ProduceCommand implements Callable<Integer> {
             paramLabel = "SEP",
             description = "Split each line into key and value at the first SEP.")
     private @Nullable String keySeparator;
+
+    @Option(
+            names = "--null-value",
+            paramLabel = "TEXT",
+            description = "Send a value that equals TEXT as null, which deletes its key from a compacted topic.")
+    private @Nullable String nullValue;
 
     @Option(names = "--partition", paramLabel = "N", description = "Send all records to this partition.")
     private @Nullable Integer partition;
@@ -162,7 +170,7 @@ public final class ProduceCommand implements Callable<Integer> {
 
     private ProducerRecord<byte[], byte[]> record(byte[] line, long number) {
         if (keySeparator == null) {
-            return new ProducerRecord<>(topic, partition, null, line);
+            return new ProducerRecord<>(topic, partition, null, orNull(line));
         }
         byte[] separator = keySeparator.getBytes(StandardCharsets.UTF_8);
         int at = indexOf(line, separator);
@@ -176,7 +184,11 @@ public final class ProduceCommand implements Callable<Integer> {
         byte[] value = new byte[line.length - at - separator.length];
         System.arraycopy(line, 0, key, 0, at);
         System.arraycopy(line, at + separator.length, value, 0, value.length);
-        return new ProducerRecord<>(topic, partition, key, value);
+        return new ProducerRecord<>(topic, partition, key, orNull(value));
+    }
+
+    private byte @Nullable [] orNull(byte[] value) {
+        return nullValue != null && Arrays.equals(value, nullValue.getBytes(StandardCharsets.UTF_8)) ? null : value;
     }
 
     private static int indexOf(byte[] line, byte[] wanted) {

@@ -8,6 +8,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,8 @@ final class RecordFormat {
         this.parts = parts;
     }
 
-    static RecordFormat parse(String template) {
+    /** @param nullValue replaces {@code %v} for a record without a value */
+    static RecordFormat parse(String template, String nullValue) {
         List<Part> parts = new ArrayList<>();
         for (int i = 0; i < template.length(); i++) {
             char c = template.charAt(i);
@@ -37,7 +39,7 @@ final class RecordFormat {
             }
             if (c == '%') {
                 i++;
-                parts.add(field(template, template.charAt(i)));
+                parts.add(field(template, template.charAt(i), bytes(nullValue)));
             } else if (c == '\\') {
                 i++;
                 parts.add(text(escape(template, template.charAt(i))));
@@ -54,9 +56,9 @@ final class RecordFormat {
         }
     }
 
-    private static Part field(String template, char letter) {
+    private static Part field(String template, char letter, byte[] nullValue) {
         return switch (letter) {
-            case 'v' -> record -> orEmpty(record.value());
+            case 'v' -> record -> Objects.requireNonNullElse(record.value(), nullValue);
             case 'k' -> record -> orEmpty(record.key());
             case 'o' -> record -> bytes(Long.toString(record.offset()));
             case 'p' -> record -> bytes(Integer.toString(record.partition()));
