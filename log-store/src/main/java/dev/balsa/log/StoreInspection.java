@@ -169,7 +169,11 @@ public final class StoreInspection implements AutoCloseable {
 
     /** Reads the manifest of a replica's compacted prefix. Segments may still hold records below its end. */
     public PrefixInspection compacted(Replica replica) throws IOException {
-        return new PrefixInspection(io, layout.group(replica.descriptor()), replica.group());
+        return new PrefixInspection(
+                io,
+                layout.group(replica.descriptor()),
+                replica.group(),
+                replica.position().prefix().control().logStartOffset());
     }
 
     /** Opens a replica's segments; the caller closes the result. */

@@ -62,7 +62,8 @@ final class CleanerWork {
         if (offset > endOffset) {
             return offset;
         }
-        return log.compacted().isCorrupt() ? endOffset : 0;
+        // A pass drops the files below the log start, which needs no peer.
+        return log.compacted().isCorruptFrom(log.maintenance().deletedOffset()) ? endOffset : 0;
     }
 
     /** Returns null if no pass is due. */

@@ -1,6 +1,7 @@
 package dev.balsa.broker.compaction;
 
 import dev.balsa.broker.retention.RetentionClock;
+import dev.balsa.log.io.SyncFailedException;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -19,6 +20,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,6 +46,7 @@ public final class LogCleaner implements AutoCloseable {
     private final MonotonicClock clock;
     private final RetentionClock wallClock;
     private final LongSupplier secrets;
+    private final Consumer<String> fatal;
 
     private final Map<GroupId, CleanerWork> replicas = new ConcurrentSkipListMap<>();
     private final AtomicBoolean isPolling = new AtomicBoolean();
@@ -66,18 +69,21 @@ public final class LogCleaner implements AutoCloseable {
     /**
      * @param thread a single thread, which the caller shuts down after {@link #close}
      * @param secrets supplies hash keys that producers cannot predict
+     * @param fatal receives the reason if an fsync fails
      */
     public LogCleaner(
             CleanerSettings settings,
             ScheduledExecutorService thread,
             MonotonicClock clock,
             RetentionClock wallClock,
-            LongSupplier secrets) {
+            LongSupplier secrets,
+            Consumer<String> fatal) {
         this.settings = settings;
         this.thread = thread;
         this.clock = clock;
         this.wallClock = wallClock;
         this.secrets = secrets;
+        this.fatal = fatal;
         this.throttledUntilNanos = clock.nanos();
     }
 
@@ -184,6 +190,19 @@ public final class LogCleaner implements AutoCloseable {
         }
     }
 
+    private void onFailure(CleanerWork work, Exception cause) {
+        if (!isCurrent(work)) {
+            return;
+        }
+        if (cause instanceof SyncFailedException) {
+            // A retry could succeed without making anything durable, and segments would then be deleted.
+            close();
+            fatal.accept("the compacted files of " + work.name() + " cannot be written: " + cause.getMessage());
+        } else {
+            work.onFailure(cause, clock.nanos());
+        }
+    }
+
     /** Runs a task once the throttle has covered these bytes. */
     private void scheduleAfter(long bytes, Runnable task) {
         long nowNanos = clock.nanos();
@@ -238,9 +257,10 @@ public final class LogCleaner implements AutoCloseable {
                     return;
                 }
             } catch (IOException | RuntimeException e) {
-                // Retention and topic deletion remove files without waiting for the pass.
-                if (isCurrent(work) && work.replica.log().maintenance().deletedOffset() <= goal.logStartOffset()) {
-                    work.onFailure(e, clock.nanos());
+                // Retention removes segments without waiting for the pass.
+                if (e instanceof SyncFailedException
+                        || work.replica.log().maintenance().deletedOffset() <= goal.logStartOffset()) {
+                    onFailure(work, e);
                 }
             }
             end();
@@ -347,9 +367,9 @@ public final class LogCleaner implements AutoCloseable {
                     return;
                 }
             } catch (IOException | RuntimeException e) {
-                if (isCurrent(work)) {
-                    work.onFailure(e, clock.nanos());
-                }
+                onFailure(work, e);
+                // The failure may have followed the commit.
+                work.replica.onPrefixChanged();
             }
             end();
             dispatch();

@@ -39,6 +39,7 @@ final class PrefixTransfer implements AutoCloseable {
 
     private long offset;
     private boolean reusesOwnFiles = true;
+    private boolean hasWritten;
 
     PrefixTransfer(CompactedLog log, FileLimits limits, LongSupplier clockMs) {
         this.log = log;
@@ -115,6 +116,7 @@ final class PrefixTransfer implements AutoCloseable {
                 finishFile();
                 log.commit(own, incoming);
             }
+            hasWritten = true;
             output.append(batch, firstTombstoneOffset(batch));
             offset = batch.header().nextOffset();
         }
@@ -160,8 +162,13 @@ final class PrefixTransfer implements AutoCloseable {
         }
     }
 
+    /** Frees the space of uncommitted files. */
     @Override
     public void close() throws IOException {
         output.close();
+        // Until a peer supplies records, the files of a lost manifest may be their only copy.
+        if (hasWritten) {
+            log.deleteUnlistedFiles();
+        }
     }
 }

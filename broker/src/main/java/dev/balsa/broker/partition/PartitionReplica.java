@@ -297,14 +297,19 @@ public final class PartitionReplica implements TransactionParticipant {
         compaction.update();
         publishOpenTransactions();
         appliedIndex = producers.appliedIndex();
-        abortedMemory.set(
-                leadership.isHalted() ? 0 : producers.transactions().aborted().sizeBytes());
+        updateAbortedMemory();
         view = new ReplicaView(
                 leadership.term(),
                 leadership.leaderId(),
                 leadership.isLeader(),
                 reads.startOffset(),
                 reads.highWatermark());
+    }
+
+    private void updateAbortedMemory() {
+        producers.onCompacted(log.compacted().endOffset());
+        abortedMemory.set(
+                leadership.isHalted() ? 0 : producers.transactions().aborted().sizeBytes());
     }
 
     /** Exposes the durability of the producer state to retention. */
@@ -417,6 +422,8 @@ public final class PartitionReplica implements TransactionParticipant {
 
         @Override
         public void onTick(long nowNanos) {
+            // The cleaner frees this memory without a commit, and none may follow while transactions are rejected.
+            updateAbortedMemory();
             produces.tick(nowNanos);
             reads.tick(nowNanos);
             if (!leadership.isHalted()) {

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 /**
  * A broker's sources of time, randomness and I/O, which tests and the simulator replace.
  *
- * @param seeds random seeds for election timeouts and jitter
+ * @param seeds thread-safe random seeds for election timeouts, jitter and hash keys
  * @param ids generates unique topic ids
  */
 public record BrokerPorts(

@@ -146,7 +146,8 @@ final class StateMachines {
                                 thread,
                                 context.clock(),
                                 new RetentionClock(context.wallClock()::millis, context.clock()),
-                                context.ports().seeds()));
+                                context.ports().seeds(),
+                                context.fatal()));
     }
 
     private CoordinatorPorts coordinatorPorts() {

@@ -29,7 +29,8 @@ import org.junit.jupiter.api.Test;
  * full disk.
  *
  * <p>Must detect: a missing fsync of a file, the manifest or their directory; deleting a file before the manifest is durable;
- * removing a tombstone before its values; mixing versions of a prefix in a transfer; keeping aborted records.
+ * removing a tombstone before its values; mixing versions of a prefix in a transfer; repairing from a peer that has cleaned
+ * less; keeping aborted records.
  */
 class CompactionModelTest {
     private static final int HISTORIES = Integer.getInteger("balsa.model.histories", 40);
@@ -121,7 +122,6 @@ class CompactionModelTest {
             if (files.isEmpty()) {
                 return;
             }
-            replicas.get(1 - replicas.indexOf(replica)).converge();
             CompactedFile file = files.get(random.nextInt(files.size()));
             replica.disk.flipBit(DIRECTORY.resolve(file.name()), random.nextLong(file.sizeBytes()), 1);
             replica.checksImages = false;
@@ -129,7 +129,12 @@ class CompactionModelTest {
                 nowMs++;
             }
             assertEquals(1, replica.files.corruption().size());
-            replica.copy(0, Integer.MAX_VALUE);
+            // The peers may have cleaned less than this replica, until one of them catches up.
+            replica.copy(0, 30);
+            if (replica.files.isCorrupt()) {
+                replicas.get(1 - replicas.indexOf(replica)).converge();
+                replica.copy(0, Integer.MAX_VALUE);
+            }
             assertEquals(List.of(), replica.files.corruption());
             replica.checksImages = true;
             check(replica.files);

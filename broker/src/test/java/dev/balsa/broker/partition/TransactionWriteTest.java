@@ -18,7 +18,9 @@ import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
 import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.log.compaction.CompactedPrefix;
 import dev.balsa.raft.core.RejectReason;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -256,6 +258,23 @@ class TransactionWriteTest {
 
     @Test
     void tooManyAbortedTransactionsStopNewOnesUntilRecordsAreDeleted() {
+        int epoch = abortUntilRejected();
+        fixture.replica.deleteRecords(-1, _ -> {}, failure -> fail(failure.message()));
+        fixture.group.run();
+        fixture.group.commitAll();
+        assertAdmitted(epoch);
+    }
+
+    @Test
+    void compactionAdmitsNewTransactionsWithoutAnotherCommit() throws IOException {
+        int epoch = abortUntilRejected();
+        fixture.group.log().compacted().commit(CompactedPrefix.NONE.replace(0, epoch, List.of()), CompactedPrefix.NONE);
+        fixture.group.tick(fixture.clock);
+        assertAdmitted(epoch);
+    }
+
+    /** Returns the number of aborted transactions, each with one record and an epoch of its own. */
+    private int abortUntilRejected() {
         fixture = leader(ReplicaFixture.withAbortedMemory(8 << 10));
         int epoch = 0;
         for (; epoch < 1_000 && !write(epoch, 0).isDone(); epoch++) {
@@ -264,10 +283,10 @@ class TransactionWriteTest {
         }
         assertTrue(epoch > 500 && epoch < 1_000, "2 KiB held " + epoch);
         assertTrue(write(epoch, 0).failure().message().contains("delete its old records"));
+        return epoch;
+    }
 
-        fixture.replica.deleteRecords(-1, _ -> {}, failure -> fail(failure.message()));
-        fixture.group.run();
-        fixture.group.commitAll();
+    private void assertAdmitted(int epoch) {
         Produced admitted = write(epoch, 0);
         fixture.group.commitAll();
         assertEquals(epoch, admitted.appended().baseOffset());

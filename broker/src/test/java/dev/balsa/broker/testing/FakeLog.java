@@ -5,6 +5,9 @@ import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.entry.StoredEntry;
+import dev.balsa.log.io.FileHandle;
+import dev.balsa.log.io.ForwardingFileIo;
+import dev.balsa.log.io.SyncFailedException;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.Entry;
@@ -20,8 +23,13 @@ import java.util.List;
 
 /** An in-memory log that holds only the entries that a test stores explicitly. */
 public final class FakeLog implements PartitionLog {
-    private final CompactedLog compacted =
-            new CompactedLog(new CrashFs(1), Path.of("/data/topics/fake-0"), new GroupId(1));
+    public static final Path DIRECTORY = Path.of("/data/topics/fake-0");
+
+    /** Holds the compacted prefix only. */
+    public final CrashFs disk = new CrashFs(1);
+
+    private final CompactedLog compacted = new CompactedLog(new FaultyDisk(), DIRECTORY, new GroupId(1));
+    private boolean failsSync;
     private final GroupDescriptor descriptor;
     private final List<Entry> stored = new ArrayList<>();
     private final FakeLogMaintenance maintenance;
@@ -40,6 +48,31 @@ public final class FakeLog implements PartitionLog {
 
     public void store(List<Entry> entries) {
         stored.addAll(entries);
+    }
+
+    /** The next fsync of the compacted prefix's directory fails. */
+    public void failSyncOnce() {
+        failsSync = true;
+    }
+
+    private final class FaultyDisk extends ForwardingFileIo {
+        FaultyDisk() {
+            super(disk);
+        }
+
+        @Override
+        protected FileHandle wrap(Path path, FileHandle file) {
+            return file;
+        }
+
+        @Override
+        public void syncDirectory(Path directory) throws IOException {
+            if (failsSync) {
+                failsSync = false;
+                throw new SyncFailedException(directory + " cannot be synced", new IOException("Input/output error"));
+            }
+            super.syncDirectory(directory);
+        }
     }
 
     /** Every read fails from now on. */

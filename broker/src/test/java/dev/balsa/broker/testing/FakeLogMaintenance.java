@@ -24,6 +24,7 @@ public final class FakeLogMaintenance implements LogMaintenance {
     private RetentionPlan plan = NOTHING;
     private long retainedFromIndex = Long.MAX_VALUE;
     private long bytesPendingDeletion;
+    private long deletedOffset;
     private boolean servesReaders = true;
 
     FakeLogMaintenance(Supplier<SnapshotMetadata> prefix) {
@@ -37,6 +38,10 @@ public final class FakeLogMaintenance implements LogMaintenance {
 
     public void bytesPendingDeletion(long bytes) {
         bytesPendingDeletion = bytes;
+    }
+
+    public void deleteBefore(long offset) {
+        deletedOffset = offset;
     }
 
     public long retainedFromIndex() {
@@ -67,7 +72,7 @@ public final class FakeLogMaintenance implements LogMaintenance {
 
     @Override
     public long deletedOffset() {
-        return 0;
+        return deletedOffset;
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.balsa.broker.retention.RetentionSettings;
 import dev.balsa.log.retention.RetentionPolicy;
 import java.util.Optional;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import org.junit.jupiter.api.Assertions;
 
 /** One policy for all partitions, none at first. */
 public final class TestRetention {
@@ -30,6 +31,7 @@ public final class TestRetention {
                 new ScheduledThreadPoolExecutor(0),
                 () -> 0,
                 new RetentionClock(() -> 0, () -> 0),
-                () -> 0);
+                () -> 0,
+                Assertions::fail);
     }
 }

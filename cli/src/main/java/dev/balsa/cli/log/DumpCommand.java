@@ -2,6 +2,7 @@ package dev.balsa.cli.log;
 
 import dev.balsa.broker.partition.producerstate.MarkerPayload;
 import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
 import dev.balsa.common.compression.Decompressor;
@@ -25,7 +26,9 @@ import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -55,9 +58,17 @@ final class DumpCommand implements Callable<Integer> {
                     "Print only records, including uncommitted ones: partition, offset, key and value, separated by tabs. Bytes that are not printable ASCII appear as \\xNN. Internal topics need --partition.")
     private boolean records;
 
+    private final List<String> lostManifests = new ArrayList<>();
+
     @Override
     public Integer call() throws IOException {
         directory.forEach(this::show);
+        if (!lostManifests.isEmpty()) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "the output lacks compacted records: " + String.join(", ", lostManifests),
+                    "dump the partition on another broker");
+        }
         return ExitCode.OK;
     }
 
@@ -118,6 +129,7 @@ final class DumpCommand implements Callable<Integer> {
 
     private void compacted(PrefixInspection compacted) throws IOException {
         CompactedPrefix prefix = compacted.prefix();
+        compacted.manifestProblem().ifPresent(problem -> terminal.line("  " + problem));
         if (prefix.endOffset() > 0) {
             terminal.line("  compacted from offset " + prefix.startOffset() + " to " + prefix.endOffset()
                     + ", clean to " + prefix.cleanOffset() + ", tombstones removed before " + prefix.tombstoneOffset());
@@ -178,6 +190,7 @@ final class DumpCommand implements Callable<Integer> {
 
     private void records(StoreInspection store, Replica replica) throws IOException {
         PrefixInspection compacted = store.compacted(replica);
+        compacted.manifestProblem().ifPresent(lostManifests::add);
         for (CompactedFile file : compacted.prefix().files()) {
             compacted.batches(file, batch -> records(replica, batch));
         }

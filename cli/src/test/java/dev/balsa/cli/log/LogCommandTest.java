@@ -182,6 +182,24 @@ class LogCommandTest {
     }
 
     @Test
+    void aLostManifestOfCompactedFilesIsReported() throws IOException {
+        Path partition = directory.resolve("topics/logs-0");
+        // A crash during the first pass leaves such a file.
+        Files.createFile(partition.resolve("00000000000000000000-1.compacted"));
+        assertEquals(ExitCode.OK, run("verify", directory.toString()).exitCode());
+
+        Files.createFile(partition.resolve("compacted"));
+        Run dump = run("dump", directory.toString(), "--records");
+        assertEquals(ExitCode.FAILED, dump.exitCode());
+        assertTrue(dump.output().contains("lacks compacted records"), dump.output());
+
+        Files.delete(partition.resolve("compacted"));
+        Files.move(partition.resolve("00000000000000000000.log"), partition.resolve("00000000000000000009.log"));
+        Run verify = run("verify", directory.toString());
+        assertTrue(verify.output().contains("compacted: missing"), verify.output());
+    }
+
+    @Test
     void readOnlyFileIoRejectsWrites() throws IOException {
         ReadOnlyFileIo io = new ReadOnlyFileIo();
         Path file = directory.resolve("balsa.properties");

@@ -155,15 +155,59 @@ public final class CompactedLog {
 
     // Corruption
 
-    /** Verifies the next chunk and updates {@link #corruption}. Returns the bytes read, 0 at the end of a pass. One thread only. */
-    public long scrub(int maxBytes) {
-        if (scrub == null && prefix().files().isEmpty()) {
+    /**
+     * Verifies the next chunk and updates {@link #corruption}. A pass first rewrites the manifest if it is unreadable. One
+     * thread only.
+     *
+     * @return the bytes read, 0 at the end of a pass
+     */
+    public long scrub(int maxBytes) throws IOException {
+        if (endOffset() == 0) {
             return 0;
         }
         if (scrub == null) {
+            if (!isManifestReadable()) {
+                restoreManifest();
+            }
             scrub = new PrefixScrub(io, directory);
         }
-        return scrub.step(prefix(), maxBytes, this::onVerified);
+        long readBytes = scrub.step(prefix(), maxBytes, this::onVerified);
+        if (readBytes == 0) {
+            restartScrub();
+        }
+        return readBytes;
+    }
+
+    private boolean isManifestReadable() {
+        try {
+            return PrefixManifest.read(io, manifestPath(), group) != null;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private synchronized void restoreManifest() throws IOException {
+        // The directory may be gone too.
+        isDirectoryDurable = false;
+        writeManifest(manifest);
+    }
+
+    /**
+     * Adds the files that were deleted from outside to {@link #corruption}.
+     *
+     * @return whether the manifest is gone, which {@link #scrub} restores
+     */
+    public boolean findDeletedFiles() throws IOException {
+        CompactedPrefix prefix = prefix();
+        if (prefix.endOffset() == 0) {
+            return false;
+        }
+        for (CompactedFile file : prefix.files()) {
+            if (!io.exists(directory.resolve(file.name()))) {
+                onVerified(file, "the file is missing");
+            }
+        }
+        return !io.exists(manifestPath());
     }
 
     /** Restarts {@link #scrub} at the first file. */
@@ -172,9 +216,10 @@ public final class CompactedLog {
     }
 
     private void onVerified(CompactedFile file, @Nullable String problem) {
-        boolean isChanged =
-                problem == null ? corruptFiles.remove(file) != null : corruptFiles.putIfAbsent(file, problem) == null;
-        // A commit may have replaced the file during the read.
+        boolean isChanged = problem == null
+                ? corruptFiles.remove(file) != null
+                : prefix().files().contains(file) && corruptFiles.putIfAbsent(file, problem) == null;
+        // A commit may replace the file at any time.
         forgetReplacedFiles();
         if (isChanged) {
             listener.run();
@@ -187,6 +232,11 @@ public final class CompactedLog {
 
     public boolean isCorrupt() {
         return !corruptFiles.isEmpty();
+    }
+
+    /** Whether a corrupt file ends after this offset. */
+    public boolean isCorruptFrom(long offset) {
+        return corruptFiles.keySet().stream().anyMatch(file -> file.nextOffset() > offset);
     }
 
     public boolean isCorrupt(CompactedFile file) {
@@ -227,8 +277,16 @@ public final class CompactedLog {
             throw new IllegalArgumentException("the compacted prefix of " + group + " cannot shrink from " + endOffset()
                     + " to " + current.endOffset());
         }
-        prepareDirectory();
         PrefixManifest next = new PrefixManifest(current, incoming);
+        writeManifest(next);
+        manifest = next;
+        forgetReplacedFiles();
+        listener.run();
+        deleteUnlistedFiles();
+    }
+
+    private void writeManifest(PrefixManifest next) throws IOException {
+        prepareDirectory();
         Path unfinished = directory.resolve(NEXT_MANIFEST);
         io.delete(unfinished);
         try (FileHandle file = io.create(unfinished)) {
@@ -241,10 +299,6 @@ public final class CompactedLog {
         io.rename(unfinished, manifestPath());
         io.syncDirectory(directory);
         isManifestCertain = true;
-        manifest = next;
-        forgetReplacedFiles();
-        listener.run();
-        deleteUnlistedFiles();
     }
 
     /** Frees the space of files that were never committed, or whose deletion a crash interrupted. No writer may be open. */

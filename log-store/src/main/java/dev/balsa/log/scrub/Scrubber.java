@@ -60,7 +60,7 @@ public final class Scrubber {
     }
 
     /**
-     * Gives priority to logs that have lost a segment file, which the next pass would find up to an hour later. Each call
+     * Gives priority to logs that have lost a segment or a compacted file, which the next pass would find up to an hour later. Each call
      * checks a bounded number of logs, and the next continues after them.
      */
     public void findDeletedSegments() throws IOException {
@@ -73,7 +73,7 @@ public final class Scrubber {
             trackCorruption(group);
             if (!group.isDropped()
                     && group.pendingReset() == null
-                    && group.segments().hasUnreportedMissingFile()) {
+                    && (group.compacted().findDeletedFiles() || group.segments().hasUnreportedMissingFile())) {
                 suspects.add(group);
             }
         }

@@ -4,7 +4,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The broker-wide budget for aborted transactions, which a replica must remember for as long as it has their records.
- * A partition that exhausts it admits no new transaction until its log start advances. Thread-safe.
+ * A partition that exhausts it admits no new transaction until its log start advances or it is compacted. Thread-safe.
  */
 public final class AbortedMemory {
     public static final long LIMIT_BYTES = 64L << 20;

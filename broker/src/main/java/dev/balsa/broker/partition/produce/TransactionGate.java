@@ -195,7 +195,7 @@ final class TransactionGate {
         return Failure.of(
                         ErrorReason.THROTTLED,
                         "this partition retains too many aborted transactions to begin another; delete its old records"
-                                + " or lower the topic's retention")
+                                + " or lower the topic's retention, or its max.compaction.lag.ms if it is compacted")
                 .withRetryAfterMs(FULL_RETRY_MS);
     }
 }
