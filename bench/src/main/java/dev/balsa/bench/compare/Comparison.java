@@ -61,7 +61,8 @@ public final class Comparison {
             double seconds,
             List<Scenario> scenarios) {
         static Plan named(List<String> arguments) {
-            List<Scenario> produceAndConsume = List.of(Scenario.KIB, Scenario.READ);
+            // Filling the topic to read also warms up the brokers for producing.
+            List<Scenario> produceAndConsume = List.of(Scenario.READ, Scenario.KIB);
             if (arguments.contains("--smoke")) {
                 return new Plan("smoke", true, 1, 1, 1, 5, produceAndConsume);
             }

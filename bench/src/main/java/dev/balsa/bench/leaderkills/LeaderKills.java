@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code bench/leader-kills N [--kafka M] [--minutes T] [--output FILE]}: measures failover with three brokers and
+ * {@code bench/leader-kills N [--kafka M] [--kafka-client] [--warm-up S] [--minutes T] [--output FILE]}: measures failover with three brokers and
  * twelve partitions, each written sequentially with acks=all. Kills a leader N times or until the time limit; every
  * fourth victim is the active controller. Every ten kills add one freeze and one control trial. A partition's
  * unavailability is its longest gap between acknowledgements.
@@ -24,7 +24,7 @@ public final class LeaderKills {
     private static final int PARTITIONS = 12;
     private static final int KAFKA_PORT = 24_292;
     /** Lets client and broker startup work finish. */
-    private static final Duration WARM_UP = Duration.ofSeconds(30);
+    private static final Duration DEFAULT_WARM_UP = Duration.ofSeconds(30);
     /** Steady traffic before each fault and after recovery. */
     private static final Duration STEADY_PERIOD = Duration.ofMillis(700);
 
@@ -48,12 +48,14 @@ public final class LeaderKills {
         int kills = 100;
         int kafkaKills = 0;
         int minutes = 60;
+        Duration warmUp = DEFAULT_WARM_UP;
         Path output = null;
         boolean usesKafkaClient = false;
         for (int i = 0; i < arguments.length; i++) {
             switch (arguments[i]) {
                 case "--kafka" -> kafkaKills = Integer.parseInt(arguments[++i]);
                 case "--kafka-client" -> usesKafkaClient = true;
+                case "--warm-up" -> warmUp = Duration.ofSeconds(Integer.parseInt(arguments[++i]));
                 case "--minutes" -> minutes = Integer.parseInt(arguments[++i]);
                 case "--output" -> output = Path.of(arguments[++i]);
                 default -> kills = Integer.parseInt(arguments[i]);
@@ -62,13 +64,15 @@ public final class LeaderKills {
         List<String> lines = new ArrayList<>(KillTable.HEAD);
         try (WorkDirectory work = WorkDirectory.temporary("balsa-leader-kills")) {
             if (kills > 0) {
-                lines.addAll(rows(new BalsaUnderTest(work.path().resolve("balsa"), usesKafkaClient), kills, minutes));
+                lines.addAll(rows(
+                        new BalsaUnderTest(work.path().resolve("balsa"), usesKafkaClient), warmUp, kills, minutes));
             }
             if (kafkaKills > 0) {
                 String jars = Files.readString(Path.of(System.getProperty("kafka.classpath", "kafka.classpath")))
                         .strip();
                 Path home = work.path().resolve("kafka");
-                lines.addAll(rows(new KafkaUnderTest(new KafkaCluster(home, jars, KAFKA_PORT)), kafkaKills, minutes));
+                lines.addAll(rows(
+                        new KafkaUnderTest(new KafkaCluster(home, jars, KAFKA_PORT)), warmUp, kafkaKills, minutes));
             }
         }
         String text = String.join(System.lineSeparator(), lines) + System.lineSeparator();
@@ -78,21 +82,22 @@ public final class LeaderKills {
         }
     }
 
-    private static List<String> rows(ClusterUnderTest cluster, int kills, int minutes) throws IOException {
+    private static List<String> rows(ClusterUnderTest cluster, Duration warmUp, int kills, int minutes)
+            throws IOException {
         try (cluster) {
             LeaderKills run = new LeaderKills(cluster);
-            run.measure(kills, minutes);
+            run.measure(warmUp, kills, minutes);
             return run.table.rows();
         }
     }
 
-    private void measure(int kills, int minutes) throws IOException {
+    private void measure(Duration warmUp, int kills, int minutes) throws IOException {
         cluster.start(PARTITIONS);
         try {
             for (int partition = 0; partition < PARTITIONS; partition++) {
                 probes.add(new PartitionProbe(partition, cluster));
             }
-            Await.pause(WARM_UP);
+            Await.pause(warmUp);
             long deadlineNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
             for (int number = 0; number < kills && System.nanoTime() - deadlineNanos < 0; number++) {
                 if (number % 10 == 4) {

@@ -63,9 +63,6 @@ import picocli.CommandLine.Parameters;
 final class RunCommand implements Callable<Integer> {
     private static final int PARTITIONS = 6;
 
-    /** The idle workload then writes to each partition every ten seconds. */
-    private static final int IDLE_PARTITIONS = 200;
-
     private static final long QUIET_MS = 5_000;
     /** Plans up to this duration use broker settings tuned for short runs. */
     private static final long SHORT_MS = 60_000;
@@ -210,7 +207,7 @@ final class RunCommand implements Callable<Integer> {
                 plan,
                 load.kinds(),
                 replay,
-                load.kinds().equals(Set.of(LoadKind.IDLE)) ? IDLE_PARTITIONS : PARTITIONS,
+                load.kinds().equals(Set.of(LoadKind.IDLE)) ? RunOptions.IDLE_PARTITIONS : PARTITIONS,
                 rate,
                 QUIET_MS,
                 new HistoryHeader.MinimumActivity(

@@ -39,6 +39,19 @@ public final class ChaosRun {
     /** Duration of traffic after healing, to detect partitions that do not recover. */
     private static final long RECOVERY_TRAFFIC_MS = 5_000;
 
+    /** Exceeds the session timeout of a crashed KIP-848 member, which Kafka clients cannot set. */
+    private static final long KAFKA_PROGRESS_TIMEOUT_MS = 120_000;
+
+    /**
+     * The time that Kafka's producer may need to return to a recovered broker: a request timeout, a connection timeout,
+     * and the backoffs for reconnecting, metadata and retries.
+     */
+    private static final int KAFKA_RECOVERY_MS = 10_000;
+
+    private interface Step {
+        void run() throws IOException, InterruptedException;
+    }
+
     private final RunOptions options;
     private final BooleanSupplier shouldStop;
     private final Consumer<String> progress;
@@ -76,7 +89,7 @@ public final class ChaosRun {
                 Instant.now().toString(),
                 true,
                 options.minimumActivity(),
-                HistoryHeader.Limits.DEFAULT);
+                limits());
         try (HistoryWriter history = HistoryWriter.create(historyFile, header, System::nanoTime)) {
             try (LabCluster cluster = LabCluster.create(
                     options.lab(),
@@ -87,6 +100,13 @@ public final class ChaosRun {
         }
     }
 
+    private HistoryHeader.Limits limits() {
+        HistoryHeader.Limits limits = HistoryHeader.Limits.DEFAULT;
+        return options.loads().contains(LoadKind.KAFKA)
+                ? new HistoryHeader.Limits(limits.gapMs(), limits.recoveryMs() + KAFKA_RECOVERY_MS)
+                : limits;
+    }
+
     private void run(LabCluster cluster, HistoryWriter history) throws IOException, InterruptedException {
         progress.accept("starting " + options.lab().brokers() + " brokers");
         if (options.loads().contains(LoadKind.KAFKA)) {
@@ -94,7 +114,7 @@ public final class ChaosRun {
         }
         BootstrapCrashes.start(cluster, options.plan(), history);
         cluster.awaitHealth(START_TIMEOUT_MS);
-        try (ElectionWatch elections = new ElectionWatch(history, cluster.hosts(), createTopic(cluster));
+        try (ElectionWatch elections = new ElectionWatch(history, cluster.hosts(), createTopics(cluster));
                 Load load = new Load(
                         options.loads(),
                         new Bootstrap(cluster.bootstrap(), cluster.workloadSecurity()),
@@ -102,6 +122,7 @@ public final class ChaosRun {
                         history,
                         RunOptions.TOPIC,
                         options.partitions(),
+                        options.idlePartitions(),
                         options.sendsPerSecond(),
                         RunOptions.GROUP)) {
             begin(history, Phase.QUIET, "traffic without faults");
@@ -110,27 +131,33 @@ public final class ChaosRun {
             }
             load.start();
             PlanTime.elapse(options.quietMs());
+            load.awaitKafkaProgress(KAFKA_PROGRESS_TIMEOUT_MS);
             injectFaults(cluster, history, load);
             if (shouldStop.getAsBoolean()) {
                 progress.accept("stopping early");
                 return;
             }
             PlanTime.elapse(RECOVERY_TRAFFIC_MS);
-            boolean isComplete = tryFinalRead(cluster, history, load);
+            boolean hasResumed = attempt(history, () -> load.awaitKafkaProgress(KAFKA_PROGRESS_TIMEOUT_MS));
+            boolean isRead = attempt(history, () -> finalRead(cluster, history, load));
             elections.poll();
-            if (isComplete) {
+            if (hasResumed && isRead) {
                 begin(history, Phase.END, "done");
             }
         }
     }
 
-    /** Runs the final read. If the cluster does not recover, records the cause in the history and returns false. */
-    private boolean tryFinalRead(LabCluster cluster, HistoryWriter history, Load load) {
+    private void finalRead(LabCluster cluster, HistoryWriter history, Load load) throws IOException {
+        cluster.awaitHealth(HEAL_TIMEOUT_MS);
+        load.stop();
+        begin(history, Phase.FINAL_READ, "reading everything");
+        load.readAll(READ_TIMEOUT_MS);
+    }
+
+    /** Runs a step that needs a recovered cluster. If it fails, records the cause in the history and returns false. */
+    private boolean attempt(HistoryWriter history, Step step) throws InterruptedException {
         try {
-            cluster.awaitHealth(HEAL_TIMEOUT_MS);
-            load.stop();
-            begin(history, Phase.FINAL_READ, "reading everything");
-            load.readAll(READ_TIMEOUT_MS);
+            step.run();
             return true;
         } catch (IOException e) {
             history.event(new HistoryEvent.Note(String.valueOf(e.getMessage()), null));
@@ -139,15 +166,25 @@ public final class ChaosRun {
         }
     }
 
-    /** Creates the topic and returns the partition names by Raft group id. */
-    private Map<Long, String> createTopic(LabCluster cluster) {
-        int brokers = options.lab().brokers();
+    /** Creates the topics and returns the partition names by Raft group id. */
+    private Map<Long, String> createTopics(LabCluster cluster) {
         Map<Long, String> names = new HashMap<>();
         names.put(0L, "@metadata");
+        names.putAll(createTopic(cluster, RunOptions.TOPIC, options.partitions()));
+        if (!options.idlePartitions().isEmpty()) {
+            names.putAll(createTopic(
+                    cluster, RunOptions.IDLE_TOPIC, options.idlePartitions().size()));
+        }
+        return names;
+    }
+
+    private Map<Long, String> createTopic(LabCluster cluster, String topic, int partitions) {
+        int brokers = options.lab().brokers();
+        Map<Long, String> names = new HashMap<>();
         try (BalsaAdmin admin = cluster.admin(START_TIMEOUT_MS)) {
-            admin.createTopic(new NewTopic(RunOptions.TOPIC, options.partitions(), Math.min(REPLICAS, brokers)));
+            admin.createTopic(new NewTopic(topic, partitions, Math.min(REPLICAS, brokers)));
             for (int broker = 1; broker <= brokers; broker++) {
-                for (ReplicaDescription replica : admin.listReplicas(cluster.endpoint(broker), RunOptions.TOPIC)) {
+                for (ReplicaDescription replica : admin.listReplicas(cluster.endpoint(broker), topic)) {
                     names.put(replica.groupId(), replica.partition().toString());
                 }
             }

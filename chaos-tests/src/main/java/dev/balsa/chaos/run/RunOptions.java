@@ -4,7 +4,10 @@ import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.lab.LabSettings;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.workload.LoadKind;
+import dev.balsa.client.TopicPartition;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * The configuration of a chaos run.
@@ -29,4 +32,16 @@ public record RunOptions(
     public static final String TOPIC = "chaos";
 
     public static final String GROUP = "chaos-group";
+
+    /** The idle workload then writes to each partition every ten seconds. */
+    public static final int IDLE_PARTITIONS = 200;
+
+    static final String IDLE_TOPIC = "chaos-idle";
+
+    /** Returns the partitions that the idle workload gets if other workloads keep those of {@link #TOPIC} busy. */
+    List<TopicPartition> idlePartitions() {
+        return IntStream.range(0, loads.contains(LoadKind.IDLE) && loads.size() > 1 ? IDLE_PARTITIONS : 0)
+                .mapToObj(number -> new TopicPartition(IDLE_TOPIC, number))
+                .toList();
+    }
 }

@@ -30,7 +30,9 @@ final class ClientRunner {
     }
 
     void start() {
-        thread = Thread.ofVirtual().name(kind.text()).start(() -> {
+        // Kafka's consumers spin at times, and a virtual thread is never preempted.
+        Thread.Builder builder = kind == LoadKind.KAFKA ? Thread.ofPlatform().daemon() : Thread.ofVirtual();
+        thread = builder.name(kind.text()).start(() -> {
             try {
                 work();
             } catch (RuntimeException | Error e) {

@@ -27,7 +27,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  *
  * @param bootstrap the Kafka listeners
  */
-record KafkaClients(String bootstrap, WorkloadContext context) {
+record KafkaClients(String bootstrap, WorkloadContext context, KafkaProgress progress) {
     /** A record in flight. */
     record Sending(PendingOperation operation, AckLevel acks, Future<RecordMetadata> result) {
         /** Records the outcome, and returns whether the record was acknowledged. */
@@ -67,6 +67,10 @@ record KafkaClients(String bootstrap, WorkloadContext context) {
                 bootstrap,
                 "client.id",
                 "chaos-" + process,
+                "enable.metrics.push",
+                false,
+                "metric.reporters",
+                List.of(),
                 "socket.connection.setup.timeout.ms",
                 2_000,
                 "socket.connection.setup.timeout.max.ms",

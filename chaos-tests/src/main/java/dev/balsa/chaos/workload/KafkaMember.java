@@ -3,6 +3,7 @@ package dev.balsa.chaos.workload;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
+import dev.balsa.chaos.workload.KafkaProgress.Activity;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -25,11 +26,20 @@ final class KafkaMember implements Client {
     /** Below the request timeout, so that the client does not repeat a commit that is still in flight. */
     private static final Duration COMMIT = Duration.ofSeconds(3);
 
+    /** Outlasts most faults, since a KIP-848 member that fails to leave keeps its partitions for 45 s. */
+    private static final Duration LEAVE = Duration.ofSeconds(10);
+
     /** The group protocols, each of which has a group of its own. */
     enum Protocol {
-        EAGER,
-        COOPERATIVE,
-        CONSUMER;
+        EAGER(Activity.EAGER_GROUP_COMMIT),
+        COOPERATIVE(Activity.COOPERATIVE_GROUP_COMMIT),
+        CONSUMER(Activity.CONSUMER_GROUP_COMMIT);
+
+        private final Activity activity;
+
+        Protocol(Activity activity) {
+            this.activity = activity;
+        }
 
         String group(String prefix) {
             return prefix + "-kafka-" + name().toLowerCase(Locale.ROOT);
@@ -123,6 +133,7 @@ final class KafkaMember implements Client {
         try {
             consumer.commitSync(offsets, COMMIT);
             operation.succeeded(new Response.Done());
+            next.keySet().forEach(partition -> clients.progress().onSuccess(protocol.activity, partition));
         } catch (CommitFailedException | RebalanceInProgressException e) {
             operation.unknown(KafkaClients.failure(e));
         } catch (KafkaException e) {
@@ -145,7 +156,7 @@ final class KafkaMember implements Client {
 
     @Override
     public void close() {
-        close(CloseOptions.timeout(COMMIT));
+        close(CloseOptions.timeout(LEAVE));
     }
 
     private void close(CloseOptions options) {

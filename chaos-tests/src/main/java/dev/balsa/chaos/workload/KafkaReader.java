@@ -2,6 +2,7 @@ package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.workload.KafkaProgress.Activity;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,9 @@ final class KafkaReader implements Client {
 
     @Override
     public void act() {
-        clients.poll(process, consumer, new Request.Poll(null, readCommitted, Request.NO_TRANSACTION));
+        Activity activity = readCommitted ? Activity.COMMITTED_READ : Activity.UNCOMMITTED_READ;
+        clients.poll(process, consumer, new Request.Poll(null, readCommitted, Request.NO_TRANSACTION))
+                .forEach(batch -> clients.progress().onSuccess(activity, batch.partition()));
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.workload.KafkaProgress.Activity;
 import dev.balsa.client.TopicPartition;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,6 +36,12 @@ final class KafkaSender implements Client {
             sends.add(clients.send(process, producer, partition, acks, Request.NO_TRANSACTION));
         }
         sends.forEach(sending -> hasFailed |= !sending.await());
+        if (!hasFailed) {
+            clients.progress()
+                    .onSuccess(
+                            acks == AckLevel.ALL ? Activity.IDEMPOTENT_SEND : Activity.LEADER_SEND,
+                            partition.toString());
+        }
     }
 
     /** After a failure the producer starts a new epoch, whose records are not ordered with the earlier ones. */

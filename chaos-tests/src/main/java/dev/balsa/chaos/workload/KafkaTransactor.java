@@ -4,6 +4,7 @@ import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
+import dev.balsa.chaos.workload.KafkaProgress.Activity;
 import dev.balsa.simulation.engine.Randomness;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,9 +54,12 @@ final class KafkaTransactor implements Client {
         long number = context.values().getAndIncrement();
         context.history().event(new HistoryEvent.Began(process, number, id, TransactionLoad.TIMEOUT_MS));
         producer.beginTransaction();
+        List<String> written = new ArrayList<>();
         for (int round = random.between(1, 3); round > 0; round--) {
-            context.somePartitions(random, TransactionLoad.MAX_PARTITIONS)
-                    .forEach(partition -> sends.add(clients.send(process, producer, partition, AckLevel.ALL, number)));
+            for (var partition : context.somePartitions(random, TransactionLoad.MAX_PARTITIONS)) {
+                sends.add(clients.send(process, producer, partition, AckLevel.ALL, number));
+                written.add(partition.toString());
+            }
             if (random.chance(0.5)) {
                 producer.flush();
             }
@@ -64,6 +68,9 @@ final class KafkaTransactor implements Client {
         record(
                 new Request.EndTransaction(number, commits),
                 commits ? producer::commitTransaction : producer::abortTransaction);
+        if (commits) {
+            written.forEach(partition -> clients.progress().onSuccess(Activity.COMMITTED_TRANSACTION, partition));
+        }
     }
 
     private void record(Request request, Runnable call) {

@@ -48,6 +48,10 @@ public final class Load implements AutoCloseable {
     private final Bootstrap bootstrap;
     private final HistoryWriter history;
     private final WorkloadContext context;
+    /** The same as {@link #context}, unless the idle workload has a topic of its own. */
+    private final WorkloadContext idle;
+
+    private final KafkaProgress kafkaProgress;
     private final Set<LoadKind> kinds;
     private final CompactionLoad compaction;
     private boolean hasClockJumps;
@@ -58,7 +62,7 @@ public final class Load implements AutoCloseable {
     /** Clients worth crashing: producers and partition owners. */
     private final List<ClientRunner> crashTargets = new ArrayList<>();
 
-    /** Creates workloads that need no Kafka listener. */
+    /** Creates workloads that share one topic and need no Kafka listener. */
     public Load(
             Set<LoadKind> kinds,
             Bootstrap bootstrap,
@@ -67,12 +71,13 @@ public final class Load implements AutoCloseable {
             int partitionCount,
             int sendsPerSecond,
             String group) {
-        this(kinds, bootstrap, "", history, topic, partitionCount, sendsPerSecond, group);
+        this(kinds, bootstrap, "", history, topic, partitionCount, List.of(), sendsPerSecond, group);
     }
 
     /**
      * @param kafkaBootstrap the Kafka listeners, for {@link LoadKind#KAFKA}
      * @param topic an existing topic with {@code partitionCount} partitions
+     * @param idlePartitions those of another existing topic, for {@link LoadKind#IDLE}; if empty, it uses {@code topic}
      * @param sendsPerSecond rate of each sender
      * @param group the consumer group id
      */
@@ -83,6 +88,7 @@ public final class Load implements AutoCloseable {
             HistoryWriter history,
             String topic,
             int partitionCount,
+            List<TopicPartition> idlePartitions,
             int sendsPerSecond,
             String group) {
         this.kinds = Set.copyOf(kinds);
@@ -90,7 +96,10 @@ public final class Load implements AutoCloseable {
         this.kafkaBootstrap = kafkaBootstrap;
         this.history = history;
         this.context = WorkloadContext.of(history, topic, partitionCount, group);
-        this.compaction = new CompactionLoad(context);
+        this.idle = idlePartitions.isEmpty() ? context : context.withPartitions(idlePartitions);
+        this.kafkaProgress = new KafkaProgress(context.partitions());
+        // Keys derive from values, so those of the other workloads would multiply the keys that every pass rewrites.
+        this.compaction = new CompactionLoad(context.withOwnValues());
         for (LoadKind kind : LoadKind.values()) {
             if (kinds.contains(kind)) {
                 add(kind, sendsPerSecond);
@@ -135,13 +144,10 @@ public final class Load implements AutoCloseable {
             case MEMBERSHIP ->
                 other(kind, MOVES_PER_SECOND, raw(process -> new MembershipChurn(process, context, false)));
             case IDLE -> {
-                sender(kind, IDLE_SENDS_PER_SECOND, raw(process -> RawSender.forIdlePartitions(process, context)));
-                other(
-                        kind,
-                        2 * READS_PER_SECOND,
-                        raw(process -> new RawReader(process, context, context.partitions())));
-                other(kind, READS_PER_SECOND, process -> new Reader(process, history, bootstrap, context.partitions()));
-                other(kind, 1, raw(process -> new EndOffsetPoller(process, context)));
+                sender(kind, IDLE_SENDS_PER_SECOND, raw(process -> RawSender.forIdlePartitions(process, idle)));
+                other(kind, 2 * READS_PER_SECOND, raw(process -> new RawReader(process, idle, idle.partitions())));
+                other(kind, READS_PER_SECOND, process -> new Reader(process, history, bootstrap, idle.partitions()));
+                other(kind, 1, raw(process -> new EndOffsetPoller(process, idle)));
             }
             case KAFKA -> kafka(sendsPerSecond);
             case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Reassigner(process, context, admin()));
@@ -166,7 +172,7 @@ public final class Load implements AutoCloseable {
 
     private void kafka(int sendsPerSecond) {
         LoadKind kind = LoadKind.KAFKA;
-        KafkaClients clients = new KafkaClients(kafkaBootstrap, context);
+        KafkaClients clients = new KafkaClients(kafkaBootstrap, context, kafkaProgress);
         for (TopicPartition partition : context.partitions()) {
             String compression = COMPRESSIONS.get(partition.partition() % COMPRESSIONS.size());
             sender(
@@ -270,6 +276,17 @@ public final class Load implements AutoCloseable {
         others.forEach(ClientRunner::start);
     }
 
+    /**
+     * Waits until every kind of Kafka client, if there are any, has made progress on every partition.
+     *
+     * @throws IOException on a timeout
+     */
+    public void awaitKafkaProgress(long timeoutMs) throws IOException, InterruptedException {
+        if (kinds.contains(LoadKind.KAFKA)) {
+            kafkaProgress.await(timeoutMs);
+        }
+    }
+
     /** Tells the final read not to expect the brokers to keep time limits. */
     public void expectClockJumps() {
         hasClockJumps = true;
@@ -300,7 +317,11 @@ public final class Load implements AutoCloseable {
      */
     public void readAll(long timeoutMs) throws IOException {
         for (TopicPartition partition : context.partitions()) {
-            readAll(partition, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+            readAll(List.of(partition), System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+        }
+        boolean hasIdleTopic = !idle.topic().equals(context.topic());
+        if (hasIdleTopic) {
+            readAll(idle.partitions(), System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         }
         if (kinds.contains(LoadKind.COMPACTION)) {
             for (Function<ClientProcess, FinalKeyReader> factory : compaction.finalReaders(hasClockJumps)) {
@@ -308,7 +329,10 @@ public final class Load implements AutoCloseable {
             }
         }
         if (kinds.contains(LoadKind.TRANSACTIONS) || kinds.contains(LoadKind.KAFKA)) {
-            readCommitted(TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+            readCommitted(context, TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+            if (hasIdleTopic) {
+                readCommitted(idle, TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+            }
         }
     }
 
@@ -328,10 +352,10 @@ public final class Load implements AutoCloseable {
     }
 
     /** @param timeoutNanos the limit for each partition and group */
-    private void readCommitted(long timeoutNanos) throws IOException {
+    private void readCommitted(WorkloadContext topic, long timeoutNanos) throws IOException {
         AtomicReference<FinalCommittedReader> created = new AtomicReference<>();
         try (RealProcess process = new RealProcess(context.processes().getAndIncrement(), bootstrap, host -> {
-            created.set(new FinalCommittedReader(host, context));
+            created.set(new FinalCommittedReader(host, topic));
             return created.get();
         })) {
             FinalCommittedReader reader = Objects.requireNonNull(created.get());
@@ -348,9 +372,16 @@ public final class Load implements AutoCloseable {
         }
     }
 
-    private void readAll(TopicPartition partition, long deadlineNanos) throws IOException {
-        try (Reader reader =
-                new Reader(context.processes().getAndIncrement(), history, bootstrap, List.of(partition))) {
+    private void readAll(List<TopicPartition> partitions, long deadlineNanos) throws IOException {
+        try (Reader reader = new Reader(context.processes().getAndIncrement(), history, bootstrap, partitions)) {
+            for (TopicPartition partition : partitions) {
+                drain(reader, partition, deadlineNanos);
+            }
+        }
+    }
+
+    private void drain(Reader reader, TopicPartition partition, long deadlineNanos) throws IOException {
+        try {
             long end = reader.endOffset(partition, END_OFFSET_TIMEOUT);
             while (reader.position(partition) < end) {
                 if (System.nanoTime() - deadlineNanos > 0) {

@@ -36,6 +36,16 @@ public record WorkloadContext(
         return new WorkloadContext(history, topic, partitions, group, new AtomicInteger(), new AtomicLong(1));
     }
 
+    /** @param others partitions of one topic, at least one */
+    WorkloadContext withPartitions(List<TopicPartition> others) {
+        return new WorkloadContext(history, others.getFirst().topic(), others, group, processes, values);
+    }
+
+    /** Returns a context for records that the history does not list, whose values may therefore repeat others. */
+    WorkloadContext withOwnValues() {
+        return new WorkloadContext(history, topic, partitions, group, processes, new AtomicLong(1));
+    }
+
     /** Returns the partitions round-robin. */
     TopicPartition partition(int turn) {
         return partitions.get(turn % partitions.size());
