@@ -207,6 +207,12 @@ public final class BrokerKeys {
             ConfigType.number(100, 86_400_000),
             "1800000",
             "Maximum session timeout that a consumer may request.");
+    public static final ConfigKey<Integer> GROUP_CONSUMER_SESSION_TIMEOUT_MS = new ConfigKey<>(
+            "group.consumer.session.timeout.ms",
+            ConfigType.number(100, 86_400_000),
+            "45000",
+            "Session timeout of consumers that request none, such as Kafka's with group.protocol=consumer. It is kept"
+                    + " within the minimum and maximum above.");
     public static final ConfigKey<Integer> GROUP_MAX_SIZE = new ConfigKey<>(
             "group.max.size", ConfigType.number(1, 10_000), "2000", "Maximum number of members in a consumer group.");
     public static final ConfigKey<Integer> OFFSETS_RETENTION_MINUTES = new ConfigKey<>(
@@ -348,6 +354,7 @@ public final class BrokerKeys {
             GROUP_TOPIC_REPLICATION_FACTOR,
             GROUP_MIN_SESSION_TIMEOUT_MS,
             GROUP_MAX_SESSION_TIMEOUT_MS,
+            GROUP_CONSUMER_SESSION_TIMEOUT_MS,
             GROUP_MAX_SIZE,
             OFFSETS_RETENTION_MINUTES,
             TRANSACTION_TOPIC_PARTITIONS,

@@ -380,7 +380,7 @@ public final class BrokerSettings {
         return new GroupSettings(
                 minMs,
                 maxMs,
-                Math.clamp(defaults.defaultSessionTimeoutMs(), minMs, maxMs),
+                Math.clamp(config.get(BrokerKeys.GROUP_CONSUMER_SESSION_TIMEOUT_MS), minMs, maxMs),
                 defaults.defaultHeartbeatIntervalMs(),
                 defaults.defaultRebalanceTimeoutMs(),
                 Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES))

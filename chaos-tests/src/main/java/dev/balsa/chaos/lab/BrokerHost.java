@@ -292,6 +292,8 @@ public final class BrokerHost implements AutoCloseable {
 
     /** Cuts the disk's power and kills the process. Unsynced data is lost. */
     public synchronized void cutPower() throws IOException {
+        // The broker may notice the failed disk and exit before it is killed.
+        expectExit();
         disk.cutPower();
         kill();
     }

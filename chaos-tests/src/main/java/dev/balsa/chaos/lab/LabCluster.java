@@ -159,6 +159,8 @@ public final class LabCluster implements AutoCloseable {
                 .forEach((key, value) -> lines.add(key + "=" + value));
         if (servesKafka) {
             lines.add("kafka.listener=" + network.kafkaEndpoint(id));
+            // Every new coordinator restarts the sessions, so under frequent faults a long one would never expire.
+            lines.add("group.consumer.session.timeout.ms=6000");
         }
         security.broker().forEach((key, value) -> lines.add(key + "=" + value));
         lines.addAll(settings.configs());

@@ -39,7 +39,7 @@ public final class ChaosRun {
     /** Duration of traffic after healing, to detect partitions that do not recover. */
     private static final long RECOVERY_TRAFFIC_MS = 5_000;
 
-    /** Exceeds the session timeout of a crashed KIP-848 member, which Kafka clients cannot set. */
+    /** Allows for several rebalances that each wait for a session to expire. */
     private static final long KAFKA_PROGRESS_TIMEOUT_MS = 120_000;
 
     /**

@@ -26,9 +26,6 @@ final class KafkaMember implements Client {
     /** Below the request timeout, so that the client does not repeat a commit that is still in flight. */
     private static final Duration COMMIT = Duration.ofSeconds(3);
 
-    /** Outlasts most faults, since a KIP-848 member that fails to leave keeps its partitions for 45 s. */
-    private static final Duration LEAVE = Duration.ofSeconds(10);
-
     /** The group protocols, each of which has a group of its own. */
     enum Protocol {
         EAGER(Activity.EAGER_GROUP_COMMIT),
@@ -156,7 +153,7 @@ final class KafkaMember implements Client {
 
     @Override
     public void close() {
-        close(CloseOptions.timeout(LEAVE));
+        close(CloseOptions.timeout(COMMIT));
     }
 
     private void close(CloseOptions options) {
