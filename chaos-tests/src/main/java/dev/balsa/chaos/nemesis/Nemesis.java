@@ -16,6 +16,7 @@ import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -39,7 +40,7 @@ public final class Nemesis implements AutoCloseable {
             FaultKind.ROLLING_RESTART,
             FaultKind.CRASH_CLIENT,
             FaultKind.BOOTSTRAP_CRASH);
-    private static final int LOOKUP_ATTEMPTS = 3;
+    private static final int LOOKUP_ATTEMPTS = 5;
     private static final long POLL_INTERVAL_MS = 20;
     private static final long CLOSE_TIMEOUT_SECONDS = 30;
 
@@ -97,10 +98,12 @@ public final class Nemesis implements AutoCloseable {
 
     /** Resolves and caches the plan's targets while the cluster is still healthy. */
     public void resolveTargets(Plan plan) {
+        Set<Target> resolved = new HashSet<>();
         for (PlannedFault planned : plan.faults()) {
-            int attempts = 1;
-            while (brokers(planned) == null && attempts < LOOKUP_ATTEMPTS) {
-                attempts++;
+            for (int attempt = 0; attempt < LOOKUP_ATTEMPTS && !resolved.contains(planned.target()); attempt++) {
+                if (brokers(planned) != null) {
+                    resolved.add(planned.target());
+                }
             }
         }
     }
