@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +46,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreatePartitionsOptions;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -408,6 +411,26 @@ class SecurityTest {
                     user.deleteAcls(List.of(none)).all());
         }
         assertTrue(admin.deleteAcls(List.of(none)).all().get().isEmpty());
+    }
+
+    @Test
+    void descriptionsListTheAuthorizedOperations() throws Exception {
+        addUser("curious", AclOperation.READ);
+        try (Admin user = cluster.admin(sasl("PLAIN", "curious", PASSWORD))) {
+            assertEquals(
+                    Set.of(AclOperation.READ, AclOperation.DESCRIBE),
+                    user.describeTopics(
+                                    List.of("curious"), new DescribeTopicsOptions().includeAuthorizedOperations(true))
+                            .allTopicNames()
+                            .get()
+                            .get("curious")
+                            .authorizedOperations());
+            assertEquals(
+                    Set.of(),
+                    user.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true))
+                            .authorizedOperations()
+                            .get());
+        }
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.balsa.kafka;
 
 import static dev.balsa.kafka.KafkaTestCluster.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -24,6 +25,8 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -179,6 +182,52 @@ class TransactionTest {
         }
     }
 
+    /** The topic is new to the producer, as after its state has expired. */
+    @Test
+    void onlyTheJavaProducerIsToldThatItIsUnknown() throws Exception {
+        topic("forgetful");
+        try (var java = new RawClient(cluster.kafkaPort(1));
+                var other = new RawClient(cluster.kafkaPort(1))) {
+            java.call(
+                    new ApiVersionsRequestData()
+                            .setClientSoftwareName("apache-kafka-java")
+                            .setClientSoftwareVersion("4"),
+                    3,
+                    ApiVersionsResponseData.class);
+            long producerId = init(other, null, null).producerId();
+            eventually(() ->
+                    assertEquals(Errors.UNKNOWN_PRODUCER_ID, produceIdempotently(java, "forgetful", producerId, 7)));
+
+            assertEquals(Errors.NONE, produceIdempotently(other, "forgetful", producerId, 7));
+            assertEquals(Errors.NONE, produceIdempotently(other, "forgetful", producerId, 7));
+            assertEquals(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, produceIdempotently(other, "forgetful", producerId, 9));
+            assertEquals(Errors.NONE, produceIdempotently(other, "forgetful", producerId, 8));
+        }
+        assertEquals(
+                2, cluster.read(new TopicPartition("forgetful", 0), 2, Map.of()).size());
+    }
+
+    @Test
+    void noBatchOvertakesTheFirstOfItsProducer() throws Exception {
+        try (var client = new RawClient(cluster.kafkaPort(1))) {
+            long producerId = init(client, null, null).producerId();
+            assertEquals(Errors.UNKNOWN_TOPIC_OR_PARTITION, produceIdempotently(client, "late", producerId, 0));
+            topic("late");
+            assertNotEquals(Errors.NONE, produceIdempotently(client, "late", producerId, 1));
+            eventually(() -> assertEquals(Errors.NONE, produceIdempotently(client, "late", producerId, 0)));
+        }
+    }
+
+    private static Errors produceIdempotently(RawClient client, String topic, long producerId, int sequence)
+            throws IOException {
+        return produce(
+                client,
+                null,
+                topic,
+                MemoryRecords.withIdempotentRecords(
+                        Compression.NONE, producerId, (short) 0, sequence, new SimpleRecord(new byte[1])));
+    }
+
     private static InitProducerIdResponseData init(RawClient client, String id, InitProducerIdResponseData current) {
         var request = new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(600_000);
         if (current != null) {
@@ -217,13 +266,17 @@ class TransactionTest {
                 producer.producerEpoch(),
                 sequence,
                 new SimpleRecord(Integer.toString(sequence).getBytes(StandardCharsets.UTF_8)));
+        return produce(client, id, id, records);
+    }
+
+    private static Errors produce(RawClient client, String id, String topic, MemoryRecords records) throws IOException {
         var request = new ProduceRequestData()
                 .setTransactionalId(id)
                 .setAcks((short) -1)
                 .setTimeoutMs(60_000);
         request.topicData()
                 .add(new TopicProduceData()
-                        .setName(id)
+                        .setName(topic)
                         .setPartitionData(List.of(new PartitionProduceData().setRecords(records))));
         return Errors.forCode(client.call(request, 7, ProduceResponseData.class)
                 .responses()

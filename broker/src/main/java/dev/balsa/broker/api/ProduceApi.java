@@ -42,8 +42,15 @@ public final class ProduceApi {
      * @param leaderEpoch the only leader epoch in which to append, or 0 for any
      * @param resume in a {@link ProduceSession}, acknowledges the partition's earlier failure so that writes are
      *     accepted again
+     * @param acceptsUnknownProducer whether a producer without state in the partition may start at any sequence, as in
+     *     Kafka. The batch may then repeat a forgotten one, or overtake the producer's first.
      */
-    public record Write(PartitionId partition, Payload payload, int leaderEpoch, boolean resume) {
+    public record Write(
+            PartitionId partition, Payload payload, int leaderEpoch, boolean resume, boolean acceptsUnknownProducer) {
+        public Write(PartitionId partition, Payload payload, int leaderEpoch, boolean resume) {
+            this(partition, payload, leaderEpoch, resume, false);
+        }
+
         /** Returns a write that charges its batch to a quota. Only the partition's leader obtains the batch. */
         Write chargedTo(Quotas.Meter meter, boolean resumes) {
             Payload charged = maxBatchBytes -> {
@@ -51,7 +58,7 @@ public final class ProduceApi {
                 meter.charge(batch.remaining());
                 return batch;
             };
-            return new Write(partition, charged, leaderEpoch, resumes);
+            return new Write(partition, charged, leaderEpoch, resumes, acceptsUnknownProducer);
         }
     }
     /**

@@ -148,6 +148,7 @@ public final class WriteValidation {
                         deadlineNanos,
                         pipeline,
                         write.resume(),
+                        write.acceptsUnknownProducer(),
                         registration == null ? null : registration.of(replica),
                         observed(write, batch, acks, done))));
     }

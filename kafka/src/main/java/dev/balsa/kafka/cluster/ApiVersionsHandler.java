@@ -2,6 +2,7 @@ package dev.balsa.kafka.cluster;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.kafka.protocol.ApiHandler;
+import dev.balsa.kafka.protocol.ClientSoftware;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.Comparator;
 import java.util.List;
@@ -45,6 +46,7 @@ public final class ApiVersionsHandler {
                 || (body.nodeId() >= 0 && body.nodeId() != self.brokerId())) {
             throw Errors.REBOOTSTRAP_REQUIRED.exception();
         }
+        ClientSoftware.of(request.connection().orElseThrow()).setName(body.clientSoftwareName());
         var response = new ApiVersionsResponseData().setFinalizedFeaturesEpoch(0);
         response.apiKeys().add(range(ApiKeys.API_VERSIONS, 0, MAX_VERSION));
         for (ApiHandler<?> api : others) {

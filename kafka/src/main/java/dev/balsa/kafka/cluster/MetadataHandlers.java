@@ -9,6 +9,7 @@ import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.kafka.protocol.ApiHandler;
+import dev.balsa.kafka.protocol.AuthorizedOperations;
 import dev.balsa.kafka.protocol.KafkaCluster;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
@@ -46,7 +47,7 @@ public final class MetadataHandlers {
 
     public static List<ApiHandler<?>> all() {
         return List.of(
-                ApiHandler.of(ApiKeys.METADATA, 0, 13, MetadataRequestData.class, MetadataHandlers::metadata)
+                ApiHandler.of(ApiKeys.METADATA, 0, 13, MetadataRequestData.class, MetadataHandlers::metadataWithRights)
                         .withNote(
                                 "The leader epoch is the Raft term. The in-sync replicas are the voters on live brokers, whatever their lag."),
                 ApiHandler.of(
@@ -57,6 +58,21 @@ public final class MetadataHandlers {
                                 MetadataHandlers::describeCluster)
                         .withNote(
                                 "Broker endpoints only. Every broker relays admin requests to the active controller."));
+    }
+
+    private static CompletableFuture<MetadataResponseData> metadataWithRights(
+            KafkaRequest request, MetadataRequestData body) throws FailureException {
+        AuthorizedOperations rights = AuthorizedOperations.of(request);
+        return metadata(request, body).thenApply(response -> {
+            if (body.includeTopicAuthorizedOperations()) {
+                response.topics()
+                        .forEach(topic -> topic.setTopicAuthorizedOperations(
+                                topic.name() == null ? 0 : rights.onTopic(topic.name())));
+            }
+            return body.includeClusterAuthorizedOperations()
+                    ? response.setClusterAuthorizedOperations(rights.onCluster())
+                    : response;
+        });
     }
 
     private static CompletableFuture<MetadataResponseData> metadata(KafkaRequest request, MetadataRequestData body)
@@ -192,6 +208,10 @@ public final class MetadataHandlers {
         var response = new DescribeClusterResponseData()
                 .setClusterId(request.api().identity().clusterId())
                 .setControllerId(controllerId(request, view, live));
+        if (body.includeClusterAuthorizedOperations()) {
+            response.setClusterAuthorizedOperations(
+                    AuthorizedOperations.of(request).onCluster());
+        }
         for (Node node : nodes.values()) {
             boolean isFenced = !live.contains(node.id());
             if (!isFenced || body.includeFencedBrokers()) {

@@ -8,6 +8,8 @@ import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.kafka.protocol.AuthorizedOperations;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.Set;
@@ -31,7 +33,8 @@ final class GroupDescriptions {
     private GroupDescriptions() {}
 
     static CompletableFuture<DescribeGroupsResponseData> describeAsClassic(
-            KafkaRequest request, DescribeGroupsRequestData body) {
+            KafkaRequest request, DescribeGroupsRequestData body) throws FailureException {
+        AuthorizedOperations rights = AuthorizedOperations.of(request);
         return Parts.each(
                         body.groups(),
                         name -> request.api()
@@ -39,7 +42,12 @@ final class GroupDescriptions {
                                 .describe(request, name)
                                 .thenApply(found -> asClassic(request.api().groups(), found.group())),
                         (name, failure) -> failedAsClassic(request, name, failure))
-                .thenApply(groups -> new DescribeGroupsResponseData().setGroups(groups));
+                .thenApply(groups -> {
+                    if (body.includeAuthorizedOperations()) {
+                        groups.forEach(group -> group.setAuthorizedOperations(rights.onGroup(group.groupId())));
+                    }
+                    return new DescribeGroupsResponseData().setGroups(groups);
+                });
     }
 
     private static DescribeGroupsResponseData.DescribedGroup failedAsClassic(
@@ -93,7 +101,8 @@ final class GroupDescriptions {
     }
 
     static CompletableFuture<ConsumerGroupDescribeResponseData> describe(
-            KafkaRequest request, ConsumerGroupDescribeRequestData body) {
+            KafkaRequest request, ConsumerGroupDescribeRequestData body) throws FailureException {
+        AuthorizedOperations rights = AuthorizedOperations.of(request);
         return Parts.each(
                         body.groupIds(),
                         name -> request.api()
@@ -101,7 +110,12 @@ final class GroupDescriptions {
                                 .describe(request, name)
                                 .thenApply(found -> describe(request.api().groups(), found.group())),
                         (name, failure) -> failed(name, KafkaErrors.coordinator(failure), failure.message()))
-                .thenApply(groups -> new ConsumerGroupDescribeResponseData().setGroups(groups));
+                .thenApply(groups -> {
+                    if (body.includeAuthorizedOperations()) {
+                        groups.forEach(group -> group.setAuthorizedOperations(rights.onGroup(group.groupId())));
+                    }
+                    return new ConsumerGroupDescribeResponseData().setGroups(groups);
+                });
     }
 
     private static DescribedGroup failed(String name, Errors error, String message) {

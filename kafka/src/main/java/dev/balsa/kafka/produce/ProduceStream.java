@@ -10,8 +10,12 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.kafka.protocol.ClientSoftware;
 import dev.balsa.kafka.protocol.KafkaConnection;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -49,6 +53,9 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
     /** The partitions whose last write failed and will be retried. */
     private final Set<PartitionId> retrying = new HashSet<>();
 
+    /** The partitions to which a producer has sent its first batch, without an acknowledgement so far. */
+    private final Set<PartitionId> starting = new HashSet<>();
+
     private long nextId;
     private boolean permitted;
     private @Nullable Throwable failure;
@@ -73,12 +80,52 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
         while (permitted && !queued.isEmpty()) {
             Pending next = queued.remove();
             try {
-                session.submit(next.id, next.request);
+                if (ClientSoftware.of(connection).recoversFromUnknownProducer()) {
+                    session.submit(next.id, next.request);
+                } else {
+                    submitAcceptingUnknownProducers(next);
+                }
                 submitted.put(next.id, next);
                 permitted = false;
             } catch (FailureException | RuntimeException e) {
                 next.done.completeExceptionally(e);
             }
+        }
+    }
+
+    /**
+     * As in Kafka, a producer continues its sequence after its state has expired or its topic was created again. A batch
+     * still cannot overtake the producer's first one on this connection.
+     */
+    private void submitAcceptingUnknownProducers(Pending next) throws FailureException {
+        ProduceApi.Request request = next.request;
+        List<ProduceApi.Write> writes = new ArrayList<>();
+        List<PartitionId> started = new ArrayList<>();
+        for (ProduceApi.Write write : request.writes()) {
+            if (isFirstBatch(write)) {
+                started.add(write.partition());
+            }
+            writes.add(new ProduceApi.Write(
+                    write.partition(),
+                    write.payload(),
+                    write.leaderEpoch(),
+                    write.resume(),
+                    !starting.contains(write.partition())));
+        }
+        session.submit(
+                next.id,
+                new ProduceApi.Request(
+                        writes, request.acks(), request.timeoutMs(), request.sizeBytes(), request.transactionalId()));
+        // Only now, since the session limits the number of partitions.
+        starting.addAll(started);
+    }
+
+    private static boolean isFirstBatch(ProduceApi.Write write) throws FailureException {
+        try {
+            RecordBatch batch = RecordBatch.of(write.payload().batch(Integer.MAX_VALUE));
+            return batch.hasProducerId() && batch.baseSequence() == 0;
+        } catch (InvalidBatchException reportedByTheSession) {
+            return false;
         }
     }
 
@@ -112,6 +159,7 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
     private Result<ProduceOutcome.Appended> track(PartitionId partition, Result<ProduceOutcome.Appended> result) {
         if (!(result instanceof Result.Failed<ProduceOutcome.Appended>(Failure cause))) {
             retrying.remove(partition);
+            starting.remove(partition);
         } else if (cause.reason().isRetriable()) {
             retrying.add(partition);
         } else if (cause.reason() == ErrorReason.UNKNOWN_PRODUCER && retrying.contains(partition)) {

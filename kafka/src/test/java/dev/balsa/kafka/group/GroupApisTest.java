@@ -252,10 +252,16 @@ class GroupApisTest {
                     client.call(heartbeat, Math.min(version, 4), HeartbeatResponseData.class)
                             .errorCode());
 
-            var describe = new DescribeGroupsRequestData().setGroups(List.of(group, "missing"));
+            var describe = new DescribeGroupsRequestData()
+                    .setGroups(List.of(group, "missing"))
+                    .setIncludeAuthorizedOperations(version >= 3);
             var described = client.call(describe, Math.min(version, 6), DescribeGroupsResponseData.class)
                     .groups();
             assertArrayEquals(opaque, described.getFirst().members().getFirst().memberAssignment());
+            // READ, DELETE and DESCRIBE.
+            assertEquals(
+                    version >= 3 ? 0b1_0100_1000 : Integer.MIN_VALUE,
+                    described.getFirst().authorizedOperations());
             assertError(
                     version < 6 ? Errors.NONE : Errors.GROUP_ID_NOT_FOUND,
                     described.getLast().errorCode());

@@ -372,7 +372,7 @@ public final class ProducePath {
             accepted.add(new Accepted(completeIfNoAcks(write), null));
             return true;
         }
-        switch (deduplicator.decide(write.batch())) {
+        switch (deduplicator.decide(write)) {
             case ProducerDeduplicator.Decision.Append() -> {
                 gate.propose(write.batch());
                 accepted.add(new Accepted(completeIfNoAcks(write), deduplicator.propose(write.batch())));
@@ -481,6 +481,7 @@ public final class ProducePath {
                 write.deadlineNanos(),
                 write.pipeline(),
                 write.resume(),
+                write.acceptsUnknownProducer(),
                 write.registration(),
                 outcome -> {});
     }

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param deadlineNanos on the monotonic clock; the response comes at most one tick later
  * @param pipeline orders one caller's writes to this partition
  * @param resume acknowledges and clears the pipeline's earlier failure
+ * @param acceptsUnknownProducer whether a producer without state in the partition may start at any sequence
  * @param registration present exactly if the batch is transactional
  * @param done called exactly once, on the event loop; must not block
  */
@@ -20,11 +21,24 @@ public record ProduceWrite(
         long deadlineNanos,
         WritePipeline pipeline,
         boolean resume,
+        boolean acceptsUnknownProducer,
         @Nullable Registration registration,
         Consumer<ProduceOutcome> done) {
     public ProduceWrite {
         if (batch.isTransactional() != (registration != null)) {
             throw new IllegalArgumentException("a batch needs a registration exactly if it is transactional");
         }
+    }
+
+    public ProduceWrite(
+            CheckedBatch batch,
+            Acks acks,
+            int leaderEpoch,
+            long deadlineNanos,
+            WritePipeline pipeline,
+            boolean resume,
+            @Nullable Registration registration,
+            Consumer<ProduceOutcome> done) {
+        this(batch, acks, leaderEpoch, deadlineNanos, pipeline, resume, false, registration, done);
     }
 }

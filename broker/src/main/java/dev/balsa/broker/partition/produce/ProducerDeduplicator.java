@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * only.
  *
  * <p>Follows Kafka's idempotent producer (KIP-98, KIP-185, KIP-360), except that a producer whose state has expired
- * gets an error instead of being silently accepted.
+ * gets an error instead of being silently accepted, unless its write asks for that.
  */
 final class ProducerDeduplicator {
     /** A jump back of less than this is an old retry, a jump forward of less than this a gap; sequences wrap at 2^31. */
@@ -45,6 +45,13 @@ final class ProducerDeduplicator {
 
     ProducerDeduplicator(CommittedProducers committed) {
         this.committed = committed;
+    }
+
+    Decision decide(ProduceWrite write) {
+        long producerId = write.batch().producerId();
+        return write.acceptsUnknownProducer() && !tail.containsKey(producerId) && committed.find(producerId) == null
+                ? APPEND
+                : decide(write.batch());
     }
 
     Decision decide(CheckedBatch batch) {
