@@ -33,6 +33,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);
     private static final int FLUSH_INTERVAL_MS = 250;
     private static final int GOSSIP_INTERVAL_MS = 2_000;
+    private static final int GOSSIP_FANOUT = 8;
     private static final int CONTACT_MS = 1_500;
     private static final int LAST_RETRIES_MS = 750;
 
@@ -162,9 +163,21 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     public NodeState request(int nodeId) {
         boolean complete = !admitted.containsKey(nodeId) || prober.nowMs() >= gossipDueMs.getOrDefault(nodeId, 0L);
         if (complete) {
-            gossipDueMs.put(nodeId, prober.nowMs() + GOSSIP_INTERVAL_MS);
+            gossipDueMs.put(nodeId, nextGossipMs(prober.nowMs(), self.getNodeId() + nodeId, admitted.size()));
         }
         return state(nodeId, complete).build();
+    }
+
+    /**
+     * Returns when a peer receives all histories again. In a large cluster the peers take turns and pass on what they
+     * learn, since a message grows with the square of the number of nodes.
+     *
+     * @param phase spreads the peers over the intervals
+     */
+    static long nextGossipMs(long nowMs, int phase, int peers) {
+        int intervals = Math.max(1, Math.ceilDiv(peers, GOSSIP_FANOUT));
+        long skipped = Math.floorMod(phase - nowMs / GOSSIP_INTERVAL_MS - 1, intervals);
+        return nowMs + (skipped + 1) * GOSSIP_INTERVAL_MS;
     }
 
     @Override
