@@ -176,8 +176,8 @@ public final class TransactionApi {
     /**
      * Lists transactional ids. Every coordinator returns its first ids, and these are merged.
      *
-     * @param localOnly list only the ids that this broker coordinates; otherwise the request fails unless all
-     *     coordinators respond
+     * @param localOnly list only the ids that this broker coordinates. Either way, the request fails unless all
+     *     coordinators concerned respond
      */
     public CompletableFuture<Page> list(RequestContext context, ListQuery query, boolean localOnly) {
         return Futures.attempt(() -> list(accessControl.of(context), query, localOnly));
@@ -186,9 +186,10 @@ public final class TransactionApi {
     private CompletableFuture<Page> list(Access access, ListQuery query, boolean localOnly) {
         RequestContext context = access.context();
         long timeoutNanos = context.timeoutNanos();
-        int partitions = router.partitions();
+        List<Integer> local = router.localPartitions();
+        int partitions = localOnly ? local.size() : router.partitions();
         List<CompletableFuture<Page>> pages = new ArrayList<>();
-        for (int partition : router.localPartitions()) {
+        for (int partition : local) {
             pages.add(router.onReplica(partition, coordinator -> coordinator.read(clock.nanos() + timeoutNanos))
                     .thenApplyAsync(state -> page(access, partition, state, query), executor));
         }
@@ -198,7 +199,7 @@ public final class TransactionApi {
         pages.replaceAll(page -> page.exceptionally(_ -> new Page(List.of(), "", List.of())));
         return Futures.all(pages).thenApply(TransactionApi::merge).thenCompose(page -> {
             int missing = partitions - page.coveredPartitions().size();
-            return localOnly || missing <= 0
+            return missing <= 0
                     ? CompletableFuture.completedFuture(page)
                     : Futures.failed(Failures.noLeader(missing + " transaction coordinators are unreachable"));
         });
