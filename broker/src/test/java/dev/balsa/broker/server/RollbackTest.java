@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -119,7 +120,7 @@ class RollbackTest {
         }
         await().until(witness::isReady);
         produce(1, "last");
-        assertEquals(List.of("first", "fork", "last"), BrokerCalls.fetchAll(brokers, 1, "t", 0));
+        assertEquals(List.of("first", "fork", "last"), values(1));
         assertEquals(List.of(), quarantined(2));
         assertEquals(List.of(), quarantined(3));
 
@@ -150,7 +151,7 @@ class RollbackTest {
         startAll();
         produce(1, "last");
 
-        assertEquals(List.of("first", "last"), BrokerCalls.fetchAll(brokers, 1, "t", 0));
+        assertEquals(List.of("first", "last"), values(1));
         for (int id = 1; id <= 3; id++) {
             assertEquals(List.of(), quarantined(id));
         }
@@ -159,7 +160,7 @@ class RollbackTest {
     private void assertNothingIsLost() throws IOException {
         await().until(brokers.node(2)::isReady);
         produce(2, "last");
-        assertEquals(List.of("first", "second", "last"), BrokerCalls.fetchAll(brokers, 2, "t", 0));
+        assertEquals(List.of("first", "second", "last"), values(2));
         assertEquals(List.of(), quarantined(1));
         assertEquals(List.of("ROLLED_BACK"), quarantined(2));
         assertEquals(List.of(), brokers.node(2).divergences());
@@ -185,6 +186,17 @@ class RollbackTest {
 
     private void produce(int via, String value) {
         BrokerCalls.produceWithRetry(brokers, via, "t", 0, value);
+    }
+
+    /** The writes are not idempotent, so a retry after an unknown outcome can repeat its value. */
+    private List<String> values(int via) {
+        List<String> values = new ArrayList<>();
+        for (String value : BrokerCalls.fetchAll(brokers, via, "t", 0)) {
+            if (values.isEmpty() || !values.getLast().equals(value)) {
+                values.add(value);
+            }
+        }
+        return values;
     }
 
     private void backUp(int id) throws IOException {
