@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -95,10 +96,17 @@ class FeatureUpgradeTest {
         brokers.start(3);
         awaitQuiescence(brokers);
 
-        FailureException rejected = assertThrows(FailureException.class, () -> joinClassicGroup(brokers));
+        FailureException rejected = assertThrows(FailureException.class, () -> joinClassicGroup(brokers, 1));
         assertTrue(rejected.getMessage().contains("need feature level " + FeatureLevel.KAFKA), rejected::toString);
         raise(brokers, admin, FeatureLevel.KAFKA);
-        assertTrue(joinClassicGroup(brokers).get(60, TimeUnit.SECONDS).isEmpty(), "the member is offered an id");
+        // Only the group's coordinator accepts the request, and that can be any broker.
+        AtomicInteger attempts = new AtomicInteger();
+        Awaitility.await("the member is offered an id")
+                .atMost(Duration.ofSeconds(60))
+                .ignoreExceptionsMatching(failure -> failure.getCause() instanceof FailureException)
+                .until(() -> joinClassicGroup(brokers, attempts.getAndIncrement() % BROKERS + 1)
+                        .get()
+                        .isEmpty());
 
         assertNeeds(FeatureLevel.COMPACTION, () -> admin.createTopic(new NewTopic("table", 1, BROKERS, COMPACT)));
         assertNeeds(FeatureLevel.COMPACTION, () -> admin.alterTopic("idle", COMPACT, List.of()));
@@ -135,12 +143,13 @@ class FeatureUpgradeTest {
                 .sum();
     }
 
-    private static CompletableFuture<Optional<Group>> joinClassicGroup(LocalBrokers brokers) throws FailureException {
+    private static CompletableFuture<Optional<Group>> joinClassicGroup(LocalBrokers brokers, int via)
+            throws FailureException {
         var profile = new MemberProfile(
                 "member", "", "client", "host", Subscription.ofTopics(List.of("idle")), "", 30_000, 0, 30_000);
         var protocols = List.of(new ClassicMember.Protocol("range", Bytes.EMPTY));
         var join = new ClassicJoin("classic", ClassicJoin.IdOrigin.OFFERED, profile, "consumer", protocols);
-        return brokers.broker(1).api().classicGroups().join(new TestContext(), join, 100);
+        return brokers.broker(via).api().classicGroups().join(new TestContext(), join, 100);
     }
 
     /** Returns the acknowledged values, and fails if a write does. */
