@@ -26,11 +26,13 @@ public final class Scaling {
     }
 
     private static void measure(int brokers, Report report) {
-        VirtualScale cluster = new VirtualScale(SEED, brokers);
+        VirtualScale cluster = new VirtualScale(
+                SEED, brokers, started -> System.err.println("started " + started + " of " + brokers + " brokers"));
         int partitions = brokers * PARTITIONS_PER_BROKER;
         report.add("Partitions", partitions);
         add(report, "Without partitions", total(cluster.idleTraffic()));
         for (int left = partitions; left > 0; left -= MAX_PARTITIONS_PER_TOPIC) {
+            System.err.println(left + " partitions left to create");
             cluster.createTopic(Math.min(left, MAX_PARTITIONS_PER_TOPIC));
         }
         Map<String, Traffic> idle = cluster.idleTraffic();

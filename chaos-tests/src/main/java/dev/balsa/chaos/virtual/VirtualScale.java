@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
 
 /**
  * Counts the messages of a large idle cluster of simulated brokers, three of which are controllers. Computation takes no
@@ -23,6 +24,9 @@ import java.util.function.BooleanSupplier;
 public final class VirtualScale {
     private static final int CONTROLLERS = 3;
     private static final int REPLICAS = 3;
+    /** Limits the simulator's memory, since a new broker exchanges all directory histories with every other. */
+    private static final int STARTS_AT_ONCE = 5;
+
     private static final long STEP_MS = 50;
     private static final long SETTLE_MS = 4_000;
     /** The longest period of any exchange between brokers. */
@@ -45,8 +49,12 @@ public final class VirtualScale {
     private final List<VirtualMachine> machines = new ArrayList<>();
     private int partitions;
 
-    /** Starts the brokers and waits until all of them are registered. */
-    public VirtualScale(long seed, int brokers) {
+    /**
+     * Starts the brokers and waits until all of them are registered.
+     *
+     * @param progress receives the number of registered brokers
+     */
+    public VirtualScale(long seed, int brokers, IntConsumer progress) {
         VirtualWorld world = VirtualWorld.of(seed, queue, new Trace(queue, null));
         double share = 1_000.0 / WINDOW_MS / brokers;
         network = new VirtualNetwork(
@@ -55,12 +63,15 @@ public final class VirtualScale {
             machines.add(new VirtualMachine(world, network, id, CONTROLLERS, (machine, reason) -> {
                 throw new InvariantViolation("no-exit", "broker " + machine.id() + ": " + reason);
             }));
+            machines.getLast().start();
+            if (id % STARTS_AT_ONCE == 0 || id == brokers) {
+                await(
+                        "all brokers are registered",
+                        () -> machines.stream()
+                                .allMatch(machine -> machine.image().brokers().size() == machines.size()));
+                progress.accept(id);
+            }
         }
-        machines.forEach(VirtualMachine::start);
-        await(
-                "all brokers are registered",
-                () -> machines.stream()
-                        .allMatch(machine -> machine.image().brokers().size() == brokers));
     }
 
     /** Creates a topic with three replicas and waits until every partition has a leader. */

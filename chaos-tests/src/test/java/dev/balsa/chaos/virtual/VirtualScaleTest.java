@@ -11,7 +11,7 @@ class VirtualScaleTest {
 
     @Test
     void idlePartitionsAddNoTrafficAndStillFailOver() {
-        VirtualScale cluster = new VirtualScale(SEED, 3);
+        VirtualScale cluster = new VirtualScale(SEED, 3, _ -> {});
         cluster.createTopic(6);
         Traffic few = total(cluster);
         cluster.createTopic(1_500);
