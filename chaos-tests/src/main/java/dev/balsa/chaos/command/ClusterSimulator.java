@@ -146,11 +146,12 @@ final class ClusterSimulator {
     /** Minimises the failing plan and prints it with the command that reproduces the failure. */
     private static void explain(VirtualResult failing, VirtualOptions options, Terminal terminal) {
         Plan full = VirtualRun.plan(failing.seed(), options);
-        Plan smallest = PlanMinimizer.minimise(
-                        full,
-                        MAX_MINIMISING_RUNS,
-                        plan -> !VirtualRun.run(failing.seed(), options.withPlan(plan))
-                                .passed())
+        Plan smallest = PlanMinimizer.minimise(full, MAX_MINIMISING_RUNS, plan -> {
+                    // A plan without faults does not pass either, but it shows nothing.
+                    VirtualResult result = VirtualRun.run(failing.seed(), options.withPlan(plan));
+                    return result.violation() != null
+                            || !result.checkResult().found().isEmpty();
+                })
                 .smallest();
         VirtualResult shown = VirtualRun.run(failing.seed(), options.withPlan(smallest));
         terminal.line("seed " + failing.seed() + " with the smallest failing plan found:");

@@ -70,10 +70,17 @@ final class InstallSnapshotHandler {
             state.acks.onMatched(snapshot.id().index(), receiver.session());
         } else {
             out.mark("snapshot-installed");
-            state.installSnapshot(snapshot, receiver.session(), out);
+            state.installSnapshot(withKnownConfiguration(snapshot, state.log.snapshot()), receiver.session(), out);
         }
         receiver.reset();
         state.acks.respond(state, leader, out);
+    }
+
+    /** A leader that joined later does not know the initial configuration. An initial member keeps its own copy. */
+    private static SnapshotMetadata withKnownConfiguration(SnapshotMetadata snapshot, SnapshotMetadata own) {
+        return snapshot.configuration().voters().isEmpty() && own.configurationIndex() == 0
+                ? new SnapshotMetadata(snapshot.id(), 0, own.configuration(), snapshot.context())
+                : snapshot;
     }
 
     private static boolean logContains(GroupState state, EntryId id) {

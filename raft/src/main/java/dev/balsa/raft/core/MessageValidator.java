@@ -57,7 +57,9 @@ final class MessageValidator {
         EntryId id = chunk.metadata().id();
         return id.index() >= 1
                 && isValidPosition(id.index(), id.term(), term)
-                && !chunk.metadata().configuration().voters().isEmpty()
+                // A replica that joined later does not know the initial configuration, which has index 0.
+                && (chunk.metadata().configurationIndex() == 0
+                        || !chunk.metadata().configuration().voters().isEmpty())
                 && chunk.end() >= chunk.position()
                 && (chunk.isLast() || chunk.bytes().length > 0);
     }

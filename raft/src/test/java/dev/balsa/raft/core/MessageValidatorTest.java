@@ -79,7 +79,9 @@ class MessageValidatorTest {
         assertInvalid(installSnapshot(3, 9, 0, 0, 0, true));
         assertInvalid(installSnapshot(3, 9, 2, 0, 0, false));
         assertInvalid(installSnapshot(3, 9, 2, Long.MAX_VALUE, 1, true));
-        SnapshotMetadata withoutVoters = new SnapshotMetadata(new EntryId(9, 2), 0, Configuration.EMPTY, new byte[0]);
+        SnapshotMetadata ofJoinedLeader = new SnapshotMetadata(new EntryId(9, 2), 0, Configuration.EMPTY, new byte[0]);
+        assertValid(new InstallSnapshot(3, 1, SnapshotChunk.metadataOnly(ofJoinedLeader)));
+        SnapshotMetadata withoutVoters = new SnapshotMetadata(new EntryId(9, 2), 5, Configuration.EMPTY, new byte[0]);
         assertInvalid(new InstallSnapshot(3, 1, SnapshotChunk.metadataOnly(withoutVoters)));
         assertValid(new SnapshotProgress(1, 1, 0));
         assertInvalid(new SnapshotProgress(0, 1, 0));
