@@ -151,7 +151,7 @@ final class Exchange implements KafkaRequest {
         }
         if (key() == ApiKeys.OFFSET_FETCH && error instanceof RetriableException) {
             // After a coordinator error, librdkafka never asks again and never starts to fetch (its issue 5586).
-            // Every client finds the coordinator anew and repeats the request after a disconnect.
+            // After a disconnect, every client rediscovers the coordinator and retries the request.
             connection.close("the client must repeat an OffsetFetch request: " + error.getMessage());
             return null;
         }
