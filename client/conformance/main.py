@@ -25,15 +25,16 @@ def tests_of(module, pattern):
 
 
 def attempt(label, test, action):
-    """Runs and reports one test. Returns whether it passed."""
+    """Runs and reports one test. Returns the report if the test failed, and otherwise None."""
     start = time.monotonic()
     try:
         action()
         verdict, details = "ok", ""
     except Exception:
         verdict, details = "FAILED", traceback.format_exc()
-    print(f"{verdict:6} {label:10} {test.__name__} ({time.monotonic() - start:.1f} s)\n{details}", end="", flush=True)
-    return not details
+    report = f"{verdict:6} {label:10} {test.__name__} ({time.monotonic() - start:.1f} s)\n{details}"
+    print(report, end="", flush=True)
+    return report if details else None
 
 
 def run_language(language, cluster, start_driver, pattern, stopping):
@@ -98,12 +99,14 @@ def main():
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     cluster = Cluster(arguments.work / "state", arguments.port, arguments.secure)
     results = run_all(arguments.languages, cluster, arguments.work, arguments.k)
-    if not all(results):
-        for log in sorted(arguments.work.rglob("*.log")):
+    failures = [report for report in results if report]
+    if failures:
+        # Segments also end in .log, so the search must not descend into the data directories.
+        for log in sorted([*arguments.work.glob("*.log"), *arguments.work.rglob("server.log")]):
             lines = log.read_text(errors="replace").splitlines()[-25:]
             print(f"--- {log.relative_to(arguments.work)}", *lines, sep="\n")
-    print(f"{sum(results)} of {len(results)} tests passed")
-    sys.exit(0 if results and all(results) else 1)
+    print(*failures, f"{len(results) - len(failures)} of {len(results)} tests passed", sep="\n")
+    sys.exit(0 if results and not failures else 1)
 
 
 if __name__ == "__main__":
