@@ -233,11 +233,12 @@ class PortForward:
 
     def recover(self):
         """Breaks all connections, and forwards new ones faithfully."""
+        # First, because a client reconnects at once, and a connection that has dropped a response never recovers.
+        self.drop_responses = False
         sockets, self._sockets = self._sockets, []
         for connection in sockets:
             with contextlib.suppress(OSError):
                 connection.shutdown(socket.SHUT_RDWR)
-        self.drop_responses = False
 
     def close(self):
         self._listener.shutdown(socket.SHUT_RDWR)

@@ -95,6 +95,9 @@ def test_producer_continues_after_its_transaction_was_aborted(t):
     reader.seek(topic=t.name, partition=0, offset=0)
 
     def send():
+        # The partition accepts the transaction's records until its marker arrives, which follows the abort's response.
+        watcher, end = committed_reader(t), t.end_offset()
+        poll_until([watcher], lambda: watcher.position(topic=t.name, partition=0) == end, "the marker is written")
         producer.send(records=[record(t.name, "late")])
         equal(producer.flush()[0]["error"]["reason"], "TRANSACTION_ABORTED")
         producer.commit_transaction()
