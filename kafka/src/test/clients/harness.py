@@ -4,6 +4,7 @@ import json
 import os
 import signal
 import subprocess
+import sys
 import threading
 import time
 from pathlib import Path
@@ -20,6 +21,15 @@ class Failure(Exception):
 def check(condition, message):
     if not condition:
         raise Failure(message)
+
+
+def has_exited(pid):
+    """A zombie has closed its files and ports once only its main thread is left."""
+    try:
+        status = Path(f"/proc/{pid}/status").read_text()
+    except (FileNotFoundError, ProcessLookupError):
+        return True
+    return "\nState:\tZ" in status and "\nThreads:\t1\n" in status
 
 
 class Program:
@@ -115,7 +125,13 @@ class Cluster:
             time.sleep(0.1)
 
     def kill(self, broker):
-        os.kill(int((self.directory / f"broker-{broker}" / "pid").read_text().split()[0]), signal.SIGKILL)
+        """Waits for the exit, since `balsa up` does not restart a broker whose process still exists."""
+        pid = int((self.directory / f"broker-{broker}" / "pid").read_text().split()[0])
+        os.kill(pid, signal.SIGKILL)
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while not has_exited(pid):
+            check(time.monotonic() < deadline, f"broker {broker} has not exited after SIGKILL")
+            time.sleep(0.02)
 
     def restart_killed(self):
         self.balsa("up").finish()
@@ -125,6 +141,12 @@ class Cluster:
             f"{log.parent.name}: {line}"
             for log in sorted(self.directory.glob("broker-*/server.log"))
             for line in log.read_text().splitlines() if " ERROR " in line or "Kafka" in line][-40:]
+
+    def exit_with(self, failures):
+        """Takes (part, Failure) pairs. A truncated log keeps its end, so the first failure and a summary come last."""
+        details = [f"{part}: {failure}" for part, failure in reversed(failures)]
+        summary = [f"error: {part} failed: " + str(failure).partition("\n")[0][:500] for part, failure in failures]
+        sys.exit("\n".join([*self.warnings(), *details, *summary]))
 
     def stop(self):
         for program in Program.started:

@@ -55,6 +55,13 @@ def read_natively(topic, template, *options):
     return cluster.balsa("consume", topic, "--from", "earliest", "--until-end", "--format", template + r"\n", *options).finish()
 
 
+def read_committed(topic, count):
+    """A commit responds before its markers are written, so this first waits for the expected number of records."""
+    options = ["--isolation-level", "read_committed"]
+    cluster.balsa("consume", topic, "--from", "earliest", "--max-records", count, *options).finish()
+    return read_natively(topic, "%v", *options)
+
+
 class Writer(threading.Thread):
     """Feeds numbered records to every producer until it is stopped."""
 
@@ -190,7 +197,7 @@ def verifiable():
         copier.process.send_signal(signal.SIGCONT)
         copier.finish()
         cluster.restart_killed()
-    copied = read_natively("output", "%v", "--isolation-level", "read_committed")
+    copied = read_committed("output", len(inputs))
     check(sorted(copied) == sorted(inputs), f"the copier turned {len(inputs)} records into {len(copied)}, {len(set(copied))} of them distinct")
     check(sorted(kcat("-C", "-t", "output", "-e", "-q").finish()) == sorted(inputs), "kcat and gRPC differ in the committed output")
     aborted = len(read_natively("output", "%v", "--isolation-level", "read_uncommitted")) - len(copied)
@@ -282,7 +289,7 @@ def examples():
     run("read 300 records", ["AutoCommitConsumer", "SynchronousCommitConsumer", "AsynchronousCommitConsumer"], 300)
     run("both together read", ["SharedGroup"], 300)
     run("", ["ConsumeTransformProduce"], "upper-case", "upper-case-1", "--until-end")
-    copied = read_natively("upper-case", "%v", "--isolation-level", "read_committed")
+    copied = read_committed("upper-case", 300)
     check(len(set(copied)) == len(copied) == 300, f"ConsumeTransformProduce wrote {len(copied)} of 300 records")
     return f"{len(sources)} programs passed"
 
@@ -293,13 +300,14 @@ def main():
     if not set(names) <= set(parts):
         sys.exit(f"error: the parts are {', '.join(parts)}")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    name = "start"
     try:
         cluster.start()
         for name in names:
             started = time.monotonic()
             print(f"{name}: {parts[name]()} ({time.monotonic() - started:.0f} s)", flush=True)
     except Failure as failure:
-        sys.exit("\n".join([f"error: {failure}", *cluster.warnings()]))
+        cluster.exit_with([(name, failure)])
     finally:
         cluster.stop()
 

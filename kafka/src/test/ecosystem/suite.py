@@ -247,7 +247,7 @@ def main():
         try:
             outcome = part(cluster)
         except Failure as failure:
-            failed.append(name)
+            failed.append((name, failure))
             outcome = f"FAILED: {failure}"
         print(f"{name}: {outcome} ({time.monotonic() - started:.0f} s)", flush=True)
 
@@ -261,12 +261,12 @@ def main():
                 result.result()
         cluster.balsa("down").finish()
         inspect(cluster)
-        check(not failed, f"failed: {failed}")
-    except Failure:
-        print(*cluster.warnings(), sep="\n", file=sys.stderr)
-        raise
+    except Failure as failure:
+        failed.append(("setup or inspection", failure))
     finally:
         cluster.stop()
+    if failed:
+        cluster.exit_with(failed)
 
 
 main()
