@@ -84,7 +84,7 @@ class Admin:
     def create_topic(
         self, name: str, partitions: int = 0, replication_factor: int = 0, configs: Mapping[str, str] | None = None
     ) -> None:
-        """Returns when every partition has a leader. Zero means the cluster's default."""
+        """Waits up to 10 s for the leaders. Zero means the cluster's default."""
         request = topic_pb2.CreateTopicRequest(
             name=name, partitions=partitions, replication_factor=replication_factor, configs=configs
         )

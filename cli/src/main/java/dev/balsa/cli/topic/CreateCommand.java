@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "create",
-        description = "Creates a topic and waits until every partition has a leader.",
+        description = "Creates a topic and waits up to 10 s for its partitions to elect leaders.",
         footer = {
             "",
             "Examples:",

@@ -73,7 +73,7 @@ public final class BalsaAdmin implements AutoCloseable {
     }
 
     /**
-     * Creates a topic and waits until every partition has a leader. If a response is lost and the retry finds a
+     * Creates a topic and waits up to 10 s for its leaders. If a response is lost and the retry finds a
      * matching topic, the call succeeds.
      */
     public TopicDescription createTopic(NewTopic topic) {
