@@ -31,7 +31,9 @@ public final class GroupMember {
     private final Membership membership;
     private final Thread thread;
     private volatile MembershipView view;
-    private volatile long validUntilMs = Long.MAX_VALUE;
+    /** Starts in the past, because the first assignment is published before its deadline. */
+    private volatile long validUntilMs = Long.MIN_VALUE;
+
     private volatile boolean abandoned;
     private boolean staleSessionLogged;
 
@@ -122,7 +124,7 @@ public final class GroupMember {
             // The session was renewed: wake a poll that is withholding records.
             staleSessionLogged = false;
             onChange.run();
-        } else if (nowMs >= untilMs && !staleSessionLogged) {
+        } else if (untilMs != Long.MIN_VALUE && nowMs >= untilMs && !staleSessionLogged) {
             staleSessionLogged = true;
             LOG.warn(
                     "Member {} received no heartbeat response within the session timeout; pausing consumption"
@@ -135,7 +137,7 @@ public final class GroupMember {
         return view;
     }
 
-    /** Returns whether a session timeout has passed without a heartbeat response. If so, consumption must pause. */
+    /** Returns whether no heartbeat of the last session timeout got a response. If so, consumption must pause. */
     public boolean isSessionStale(long nowMs) {
         return nowMs >= validUntilMs;
     }

@@ -114,10 +114,10 @@ final class Membership {
 
     /**
      * Returns the time until which consuming is safe without another response. Membership may outlast it, because a
-     * recovered coordinator grants every member a new session.
+     * recovered coordinator grants every member a new session. Without a session, it is {@link Long#MIN_VALUE}.
      */
     long validUntilMs() {
-        return sessionRenewedAtMs == Long.MIN_VALUE ? Long.MAX_VALUE : sessionRenewedAtMs + sessionTimeoutMs;
+        return sessionRenewedAtMs == Long.MIN_VALUE ? Long.MIN_VALUE : sessionRenewedAtMs + sessionTimeoutMs;
     }
 
     /** Sends a heartbeat if one is due. Returns the next wakeup time. */
