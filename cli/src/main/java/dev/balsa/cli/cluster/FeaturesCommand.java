@@ -1,9 +1,12 @@
 package dev.balsa.cli.cluster;
 
+import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.Connection;
+import dev.balsa.cli.ErrorMapper;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
+import dev.balsa.client.InvalidConfigurationException;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.FeatureDescription;
 import java.io.IOException;
@@ -46,6 +49,12 @@ final class FeaturesCommand implements Callable<Integer> {
             features.brokers().forEach(broker -> table.row(broker.broker(), broker.min(), broker.max()));
             table.lines().forEach(terminal::line);
             return ExitCode.OK;
+        } catch (InvalidConfigurationException e) {
+            CommandFailure failure = ErrorMapper.of(e);
+            throw new CommandFailure(
+                    failure.exitCode(),
+                    String.valueOf(failure.getMessage()),
+                    "balsa cluster features, which shows the highest level of each broker");
         }
     }
 }
