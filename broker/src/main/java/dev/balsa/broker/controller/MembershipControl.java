@@ -298,7 +298,7 @@ final class MembershipControl {
                 ErrorReason.QUORUM_AT_RISK,
                 survey.leaderless().stream().filter(affected).toList(),
                 "replicas cannot move without a quorum, and there is none for",
-                "start their brokers, or run `balsa cluster recover` if their data is lost");
+                "`balsa cluster health` names the cause and the remedy");
     }
 
     private void requireBroker(int id) throws FailureException {

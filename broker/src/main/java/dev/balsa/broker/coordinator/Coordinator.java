@@ -51,6 +51,9 @@ public interface Coordinator {
     /** Whether this replica is part of its Raft group's configuration. */
     boolean isMember();
 
+    /** Whether this replica leads and executes requests. Event loop only. */
+    boolean isServing();
+
     /** Receives the events of the Raft group. */
     GroupListener listener();
 }

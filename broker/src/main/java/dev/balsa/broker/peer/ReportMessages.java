@@ -43,7 +43,10 @@ final class ReportMessages {
                 .setTerm(replica.term())
                 .setCommitIndex(replica.commitIndex())
                 .setLogStartOffset(replica.logStartOffset())
-                .setHighWatermark(replica.highWatermark());
+                .setHighWatermark(replica.highWatermark())
+                .setVoter(replica.voter())
+                .setVoters(replica.voters())
+                .setWaiting(replica.waiting());
         if (replica.haltReason() != null) {
             wire.setHaltReason(replica.haltReason());
         }
@@ -88,6 +91,9 @@ final class ReportMessages {
                 wire.getCommitIndex(),
                 wire.getLogStartOffset(),
                 wire.getHighWatermark(),
+                wire.getVoter() || !wire.hasVoters(),
+                wire.hasVoters() ? wire.getVoters() : BrokerReport.UNKNOWN,
+                wire.getWaiting(),
                 wire.hasHaltReason() ? wire.getHaltReason() : null,
                 wire.getProgressList().stream().map(ReportMessages::decode).toList());
     }
@@ -120,6 +126,9 @@ final class ReportMessages {
                             status.getCommitIndex(),
                             status.getLogStartOffset(),
                             status.getHighWatermark(),
+                            true,
+                            BrokerReport.UNKNOWN,
+                            false,
                             role == Role.HALTED ? "see the broker's log" : null,
                             List.of()));
         }

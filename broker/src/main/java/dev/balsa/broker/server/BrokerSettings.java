@@ -418,6 +418,10 @@ public final class BrokerSettings {
         return raft(Math.clamp(electionTicks() / 5, 1, 2 * RaftSettings.DEFAULT.heartbeatTicks()));
     }
 
+    Duration electionTimeout() {
+        return Duration.ofMillis(config.get(BrokerKeys.ELECTION_TIMEOUT_MS));
+    }
+
     private int electionTicks() {
         return Math.max(1, config.get(BrokerKeys.ELECTION_TIMEOUT_MS) / TICK_MS);
     }

@@ -128,6 +128,7 @@ final class ControlPlane {
                 metadata,
                 replication.host,
                 machines.replicas,
+                machines::isInactiveCoordinator,
                 storage.logs(),
                 disk::stats,
                 session::isReady,
@@ -140,6 +141,7 @@ final class ControlPlane {
                 reports,
                 metadata,
                 () -> machines.targetControllers().target().replicas(),
+                context.settings().electionTimeout(),
                 threads.control(),
                 clock);
 

@@ -12,6 +12,7 @@ import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.ControllerSettings;
 import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.controller.MetadataPorts;
+import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.group.host.CoordinatorPorts;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
@@ -109,6 +110,15 @@ final class StateMachines {
     /** The voters of the metadata group, as last reported by the local replica. */
     List<ReplicaId> controllerVoters() {
         return controllerVoters;
+    }
+
+    /** Whether the group has a coordinator replica here that executes no requests. Runs on the group's event loop. */
+    boolean isInactiveCoordinator(GroupId group) {
+        Coordinator coordinator = coordinators.find(group);
+        if (coordinator == null) {
+            coordinator = transactions.find(group);
+        }
+        return coordinator != null && !coordinator.isServing();
     }
 
     void sendMarkersWith(MarkerSender sender) {

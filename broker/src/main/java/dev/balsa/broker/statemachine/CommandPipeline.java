@@ -65,6 +65,11 @@ final class CommandPipeline<S, C extends Request<?>, R> {
         return term;
     }
 
+    /** Whether commands and reads are executed rather than queued. */
+    boolean isServing() {
+        return leader != null && leader.isReady();
+    }
+
     S latestState() {
         return inFlight.isEmpty() ? applied.get().state() : inFlight.getLast().state();
     }
@@ -178,7 +183,7 @@ final class CommandPipeline<S, C extends Request<?>, R> {
     }
 
     private void sendConfirmed() {
-        if (leader != null && leader.isReady()) {
+        if (isServing()) {
             responses.sendConfirmed(applied.get());
         }
     }

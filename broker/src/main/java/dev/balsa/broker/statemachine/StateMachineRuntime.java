@@ -157,6 +157,11 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
         return pipeline == null ? state() : pipeline.latestState();
     }
 
+    /** Whether this replica leads and executes requests. A leader queues them until its state machine is ready. */
+    public boolean isServing() {
+        return pipeline != null && pipeline.isServing();
+    }
+
     /** The Raft status as of the last role or configuration change. Thread-safe. */
     public RaftStatus status() {
         return status;

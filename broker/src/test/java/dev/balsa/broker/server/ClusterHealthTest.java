@@ -16,11 +16,15 @@ import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.GetTopicRequest;
 import dev.balsa.proto.v1.PartitionReplication;
+import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.ReplicaProgress;
 import dev.balsa.proto.v1.TopicServiceGrpc;
+import dev.balsa.proto.v1.TransferLeadershipRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -64,7 +68,7 @@ class ClusterHealthTest {
     }
 
     private ClusterServiceGrpc.ClusterServiceBlockingStub stub() {
-        return ClusterServiceGrpc.newBlockingStub(brokers.channel(1)).withDeadlineAfter(5, TimeUnit.SECONDS);
+        return ClusterServiceGrpc.newBlockingStub(brokers.channel(1)).withDeadlineAfter(10, TimeUnit.SECONDS);
     }
 
     private GetClusterResponse assertProblem(String kind, int broker) {
@@ -102,6 +106,31 @@ class ClusterHealthTest {
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> BrokerCalls.metadata(brokers, 1).getTopics(0).getPartitionsList().stream()
                         .noneMatch(partition -> partition.getLeader().getLeaderId() == 3));
+    }
+
+    @Test
+    void transfersAndElectionsAreNotLeaderless() throws Exception {
+        var partitions = PartitionServiceGrpc.newBlockingStub(brokers.channel(1));
+        var transfer = TransferLeadershipRequest.newBuilder()
+                .setTarget(BrokerCalls.target("t", 0))
+                .build();
+        try (var checks = Executors.newSingleThreadExecutor()) {
+            for (int i = 0; i < 20; i++) {
+                Future<GetClusterResponse> check = checks.submit(() -> BrokerCalls.cluster(brokers, 1));
+                var _ = partitions.withDeadlineAfter(30, TimeUnit.SECONDS).transferLeadership(transfer);
+                assertEquals(List.of(), check.get().getLeaderlessList());
+                awaitHealthy();
+            }
+        }
+
+        int leader = stub().describeReplication(
+                        DescribeReplicationRequest.newBuilder().setTopic("t").build())
+                .getPartitions(0)
+                .getLeaderId();
+        brokers.kill(leader);
+        GetClusterResponse cluster = BrokerCalls.cluster(brokers, leader % 3 + 1);
+        assertEquals(List.of(), cluster.getLeaderlessList());
+        assertFalse(cluster.toString().contains("cluster recover"), cluster::toString);
     }
 
     @Test

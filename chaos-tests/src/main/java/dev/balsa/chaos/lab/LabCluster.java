@@ -39,8 +39,8 @@ public final class LabCluster implements AutoCloseable {
     private static final int CONTROLLERS = 3;
     private static final long SHORT_TIMEOUT_MS = 2_000;
 
-    /** A health check waits up to three seconds for slow replicas. */
-    private static final long HEALTH_TIMEOUT_MS = 5_000;
+    /** A health check waits up to three seconds for slow replicas, and as long again for an election. */
+    private static final long HEALTH_TIMEOUT_MS = 8_000;
 
     private final LabSettings settings;
     private final BrokerNetwork network;

@@ -308,7 +308,10 @@ public final class BalsaAdmin implements AutoCloseable {
                 .toList();
     }
 
-    /** Checks the health of the cluster. Needs no controller quorum; takes up to three seconds if a broker is unresponsive. */
+    /**
+     * Checks the health of the cluster. Needs no controller quorum; takes up to three seconds if a broker is
+     * unresponsive, and up to ten if an election does not end.
+     */
     public ClusterDescription describeCluster() {
         calls.preferResponsiveBroker();
         ClusterDescription cluster = ResponseMapper.cluster(

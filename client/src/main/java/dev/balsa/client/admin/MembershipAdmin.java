@@ -44,7 +44,7 @@ public final class MembershipAdmin {
                 .toList();
     }
 
-    /** @param includeProgress fill in {@link MembershipDescription.Move#percentCopied}, which takes up to three seconds */
+    /** @param includeProgress fill in {@link MembershipDescription.Move#percentCopied}, which runs a health check */
     public MembershipDescription describe(boolean includeProgress) {
         GetMembershipRequest request = GetMembershipRequest.newBuilder()
                 .setIncludeProgress(includeProgress)

@@ -25,6 +25,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Produces this broker's {@link BrokerReport} by probing its disks, peers and followers. Thread-safe; never blocks. */
@@ -40,6 +41,7 @@ public final class BrokerInspector {
     /**
      * The parts of the broker that are inspected.
      *
+     * @param inactiveCoordinator whether a group is a coordinator that executes no requests; called on its event loop
      * @param ready supplies {@link BrokerReport#ready}
      * @param divergences supplies {@link BrokerReport#divergences}
      * @param compactionFailures supplies {@link BrokerReport#compactionFailures}
@@ -50,6 +52,7 @@ public final class BrokerInspector {
             MetadataSource metadata,
             MultiRaftHost host,
             Replicas replicas,
+            Predicate<GroupId> inactiveCoordinator,
             LogDirectories logs,
             Supplier<DiskStats> stats,
             BooleanSupplier ready,
@@ -109,7 +112,7 @@ public final class BrokerInspector {
                     .thenComposeAsync(_ -> finishOrRepeat(), scheduler);
         }
 
-        /** Returns the leaders that wait for a follower, or all groups if any has started, stopped or changed its role. */
+        /** Returns the leaders that are not settled, or all groups if any has started, stopped or changed its role. */
         private List<RaftGroup> groupsToSample() {
             long version = sources.host().replicaStatsVersion();
             if (version != statsVersion) {
@@ -120,15 +123,14 @@ public final class BrokerInspector {
                                 || topic.equals(group.log().descriptor().topic()))
                         .toList();
             } else {
-                groups = groups.stream().filter(this::awaitsFollower).toList();
+                groups = groups.stream().filter(this::isUnsettled).toList();
             }
             return groups;
         }
 
-        private boolean awaitsFollower(RaftGroup group) {
-            List<BrokerReport.Progress> progress =
-                    Objects.requireNonNull(replicas.get(group.id())).progress();
-            return !progress.isEmpty() && !progress.stream().allMatch(BrokerReport.Progress::caughtUp);
+        private boolean isUnsettled(RaftGroup group) {
+            BrokerReport.Replica replica = Objects.requireNonNull(replicas.get(group.id()));
+            return replica.waiting() || !replica.progress().stream().allMatch(BrokerReport.Progress::caughtUp);
         }
 
         /** Runs on the group's event loop. */
@@ -195,6 +197,9 @@ public final class BrokerInspector {
                 status.commitIndex(),
                 partition == null ? BrokerReport.UNKNOWN : partition.view().logStartOffset(),
                 partition == null ? BrokerReport.UNKNOWN : partition.view().highWatermark(),
+                status.configuration().isVoter(status.self()),
+                status.configuration().voters().size(),
+                status.role() == Role.LEADER && sources.inactiveCoordinator().test(group.id()),
                 group.haltReason(),
                 progress);
     }

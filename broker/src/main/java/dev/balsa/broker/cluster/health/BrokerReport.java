@@ -42,6 +42,10 @@ public record BrokerReport(
     /**
      * A replica hosted by the broker. The offsets are {@link #UNKNOWN} for internal topics.
      *
+     * @param voter it is a voter in its own configuration
+     * @param voters the number of voters in that configuration: 0 until a new replica has heard from its group, and
+     *     {@link #UNKNOWN} on releases that do not report it
+     * @param waiting it leads a coordinator partition, but does not serve requests yet
      * @param haltReason null unless the replica has halted
      * @param progress on a leader, all replicas including itself; empty on followers and on releases that do not report progress
      */
@@ -51,6 +55,9 @@ public record BrokerReport(
             long commitIndex,
             long logStartOffset,
             long highWatermark,
+            boolean voter,
+            int voters,
+            boolean waiting,
             @Nullable String haltReason,
             List<Progress> progress) {}
 

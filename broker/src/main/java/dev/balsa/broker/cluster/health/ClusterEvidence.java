@@ -10,6 +10,7 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -24,13 +25,15 @@ import java.util.stream.Stream;
  * @param controllers the intended voters of the metadata log
  * @param reports by broker id
  * @param failures by broker id, the reason for each missing report
+ * @param earlier the groups that were serving in an earlier round of the same check
  */
 record ClusterEvidence(
         int selfId,
         MetadataImage image,
         List<ReplicaId> controllers,
         SortedMap<Integer, BrokerReport> reports,
-        Map<Integer, String> failures) {
+        Map<Integer, String> failures,
+        Map<GroupId, PartitionEvidence> earlier) {
     private static final PartitionId METADATA = new PartitionId(MetadataGroup.TOPIC, 0);
 
     /** Returns whether another broker knew newer metadata, so that {@link #image} may lack partitions. */
@@ -47,14 +50,37 @@ record ClusterEvidence(
         return topic == null
                 ? List.of()
                 : topic.partitions().stream()
-                        .map(partition -> new PartitionEvidence(
-                                        partition.group(), image.targetReplicas(partition), reports)
+                        .map(partition -> group(partition.group(), image.targetReplicas(partition))
                                 .health(new PartitionId(name, partition.partition())))
                         .toList();
     }
 
     private PartitionEvidence metadataLog() {
-        return new PartitionEvidence(GroupId.METADATA, controllers, reports);
+        return group(GroupId.METADATA, controllers);
+    }
+
+    /** While leaders are being balanced, every round meets some transfer, so each group needs only one good round. */
+    private PartitionEvidence group(GroupId id, List<ReplicaId> assigned) {
+        PartitionEvidence latest = new PartitionEvidence(id, assigned, reports);
+        return latest.availability().isTransient() ? earlier.getOrDefault(id, latest) : latest;
+    }
+
+    /**
+     * Returns the evidence for each Raft group.
+     *
+     * @param name a topic; empty selects all, and the metadata log
+     */
+    Map<GroupId, PartitionEvidence> groups(String name) {
+        Map<GroupId, PartitionEvidence> groups = new HashMap<>();
+        if (name.isEmpty() || name.equals(METADATA.topic())) {
+            groups.put(GroupId.METADATA, metadataLog());
+        }
+        image.topics().values().stream()
+                .filter(topic -> name.isEmpty() || name.equals(topic.name()))
+                .flatMap(topic -> topic.partitions().stream())
+                .forEach(partition ->
+                        groups.put(partition.group(), group(partition.group(), image.targetReplicas(partition))));
+        return groups;
     }
 
     ClusterHealth verdict() {
@@ -65,14 +91,7 @@ record ClusterEvidence(
                 .toList();
 
         ProblemList problems = new ProblemList();
-        if (!controller.hasLeader()) {
-            problems.add(
-                    Kind.NO_CONTROLLER,
-                    UNKNOWN,
-                    "the controller quorum has no leader, so topics cannot be changed; start a majority of brokers "
-                            + controllers.stream().map(ReplicaId::brokerId).toList()
-                            + ", or run `balsa cluster recover` if their data is lost");
-        }
+        problems.addController(controller);
         SortedSet<Integer> expected = new TreeSet<>(image.brokers().keySet());
         expected.add(selfId);
         controllers.forEach(voter -> expected.add(voter.brokerId()));
@@ -99,7 +118,7 @@ record ClusterEvidence(
             }
             problems.addBroker(report, reports.keySet());
         }
-        problems.addLeaderless(partitions);
+        problems.addUnavailable(partitions);
         problems.addReplicas(
                 Stream.concat(Stream.of(controller), partitions.stream()).toList());
         return new ClusterHealth(

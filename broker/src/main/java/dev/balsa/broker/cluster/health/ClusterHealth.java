@@ -58,10 +58,14 @@ public record ClusterHealth(
         DIVERGED,
         COMPACTION_FAILED,
         LEADERLESS,
+        COORDINATOR_UNAVAILABLE,
         UNDER_REPLICATED
     }
 
-    /** If true, every partition with three or more replicas survives the loss of any one broker. */
+    /**
+     * If true, every partition and coordinator serves requests, and every partition with three or more replicas
+     * survives the loss of any one broker.
+     */
     public boolean isHealthy() {
         return problems.isEmpty();
     }

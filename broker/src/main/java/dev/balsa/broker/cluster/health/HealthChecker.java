@@ -1,9 +1,11 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.Duration;
@@ -19,34 +21,46 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Runs health checks, on any broker and without the controller. Thread-safe; never blocks. Results complete within three seconds, and
- * fail with {@link ErrorReason#THROTTLED} if too many checks are in flight.
+ * Runs health checks, on any broker and without the controller. Thread-safe; never blocks. A check repeats its round of
+ * reports while a group is electing a leader. Results complete within three seconds, or ten if an election does not
+ * end, and fail with {@link ErrorReason#THROTTLED} if too many checks are in flight.
  */
 public final class HealthChecker {
     private static final Duration TIMEOUT = BrokerInspector.TIMEOUT.plusMillis(700);
     private static final long POLL_INTERVAL_MS = 20;
+    private static final long ROUND_INTERVAL_MS = 150;
+    private static final Duration MAX_ELECTION_WAIT = Duration.ofSeconds(7);
     private static final int MAX_CHECKS_IN_FLIGHT = 16;
 
     private final BrokerInspector inspector;
     private final HealthPeers peers;
     private final MetadataSource metadata;
     private final Supplier<List<ReplicaId>> controllers;
+    private final long electionWaitNanos;
     private final ScheduledExecutorService scheduler;
     private final MonotonicClock clock;
     private final Semaphore permits = new Semaphore(MAX_CHECKS_IN_FLIGHT);
 
-    /** @param controllers supplies the intended voters of the metadata log */
+    /**
+     * Creates a checker.
+     *
+     * @param controllers supplies the intended voters of the metadata log
+     * @param electionTimeout the minimum; an election starts after one to two times this timeout
+     */
     public HealthChecker(
             BrokerInspector inspector,
             HealthPeers peers,
             MetadataSource metadata,
             Supplier<List<ReplicaId>> controllers,
+            Duration electionTimeout,
             ScheduledExecutorService scheduler,
             MonotonicClock clock) {
         this.inspector = inspector;
         this.peers = peers;
         this.metadata = metadata;
         this.controllers = controllers;
+        this.electionWaitNanos =
+                Math.min(electionTimeout.multipliedBy(2).plusSeconds(1).toNanos(), MAX_ELECTION_WAIT.toNanos());
         this.scheduler = scheduler;
         this.clock = clock;
     }
@@ -73,9 +87,26 @@ public final class HealthChecker {
         if (!permits.tryAcquire()) {
             return failed(ErrorReason.THROTTLED, "too many health checks are in flight; retry shortly");
         }
+        long lastRoundNanos = clock.nanos() + electionWaitNanos;
+        return collectUntilSettled(topic, Map.of(), lastRoundNanos).whenComplete((_, _) -> permits.release());
+    }
+
+    /** Brokers report at different moments, so a single round can miss the leader of a group even in a transfer. */
+    private CompletableFuture<ClusterEvidence> collectUntilSettled(
+            String topic, Map<GroupId, PartitionEvidence> earlier, long lastRoundNanos) {
         return CompletableFuture.supplyAsync(() -> requestReports(topic), scheduler)
-                .thenCompose(requests -> await(requests, clock.nanos() + TIMEOUT.toNanos()))
-                .whenComplete((_, _) -> permits.release());
+                .thenCompose(requests -> await(requests, earlier, clock.nanos() + TIMEOUT.toNanos()))
+                .thenCompose(evidence -> {
+                    Map<GroupId, PartitionEvidence> groups = evidence.groups(topic);
+                    if (clock.nanos() - lastRoundNanos >= 0
+                            || groups.values().stream()
+                                    .noneMatch(group -> group.availability().isTransient())) {
+                        return CompletableFuture.completedFuture(evidence);
+                    }
+                    groups.values().removeIf(group -> group.availability() != Availability.SERVING);
+                    return delay(ROUND_INTERVAL_MS)
+                            .thenCompose(_ -> collectUntilSettled(topic, groups, lastRoundNanos));
+                });
     }
 
     private Map<Integer, CompletableFuture<BrokerReport>> requestReports(String topic) {
@@ -86,23 +117,30 @@ public final class HealthChecker {
     }
 
     private CompletableFuture<ClusterEvidence> await(
-            Map<Integer, CompletableFuture<BrokerReport>> requests, long deadlineNanos) {
+            Map<Integer, CompletableFuture<BrokerReport>> requests,
+            Map<GroupId, PartitionEvidence> earlier,
+            long deadlineNanos) {
         boolean allDone = requests.values().stream().allMatch(Future::isDone);
-        ClusterEvidence evidence = evidence(requests);
+        ClusterEvidence evidence = evidence(requests, earlier);
         if ((allDone && !evidence.isImageStale()) || clock.nanos() - deadlineNanos >= 0) {
             return CompletableFuture.completedFuture(evidence);
         }
+        return delay(POLL_INTERVAL_MS).thenCompose(_ -> await(requests, earlier, deadlineNanos));
+    }
+
+    private CompletableFuture<Void> delay(long delayMs) {
         CompletableFuture<Void> due = new CompletableFuture<>();
         var _ = scheduler.schedule(
                 () -> {
                     due.complete(null);
                 },
-                POLL_INTERVAL_MS,
+                delayMs,
                 TimeUnit.MILLISECONDS);
-        return due.thenCompose(_ -> await(requests, deadlineNanos));
+        return due;
     }
 
-    private ClusterEvidence evidence(Map<Integer, CompletableFuture<BrokerReport>> requests) {
+    private ClusterEvidence evidence(
+            Map<Integer, CompletableFuture<BrokerReport>> requests, Map<GroupId, PartitionEvidence> earlier) {
         SortedMap<Integer, BrokerReport> reports = new TreeMap<>();
         Map<Integer, String> failures = new TreeMap<>();
         requests.forEach((id, request) -> {
@@ -121,7 +159,8 @@ public final class HealthChecker {
                 }
             }
         });
-        return new ClusterEvidence(inspector.brokerId(), metadata.image(), controllers.get(), reports, failures);
+        return new ClusterEvidence(
+                inspector.brokerId(), metadata.image(), controllers.get(), reports, failures, earlier);
     }
 
     private static <T> CompletableFuture<T> failed(ErrorReason reason, String message) {

@@ -3,8 +3,10 @@ package dev.balsa.broker.cluster.health;
 import static dev.balsa.broker.cluster.health.BrokerReport.UNKNOWN;
 
 import dev.balsa.broker.cluster.health.BrokerReport.Progress;
+import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
 import dev.balsa.broker.cluster.health.PartitionHealth.State;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.log.StoreHealth;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.Comparator;
@@ -16,7 +18,7 @@ import java.util.stream.Stream;
 /** Derives the {@link PartitionHealth} of one Raft group from the brokers' reports. */
 final class PartitionEvidence {
     private static final BrokerReport.Replica NONE =
-            new BrokerReport.Replica(false, 0, UNKNOWN, UNKNOWN, UNKNOWN, null, List.of());
+            new BrokerReport.Replica(false, 0, UNKNOWN, UNKNOWN, UNKNOWN, false, 0, false, null, List.of());
     private static final Comparator<BrokerReport.Replica> MOST_RECENT = Comparator.comparingInt(
                     BrokerReport.Replica::term)
             .thenComparing(BrokerReport.Replica::leader)
@@ -72,6 +74,54 @@ final class PartitionEvidence {
         return !newest.progress().isEmpty() && !assigned.contains(observer) && (seen == null || !seen.caughtUp());
     }
 
+    Availability availability() {
+        if (leaderId != UNKNOWN) {
+            return newest.waiting() ? Availability.COORDINATOR_WAITING : Availability.SERVING;
+        }
+        // The assignment is not the configuration: an empty replica on a replaced disk is assigned, but has no vote.
+        int voters = reports.keySet().stream()
+                .map(this::hosted)
+                .filter(replica -> replica.voters() > 0)
+                .max(MOST_RECENT)
+                .map(BrokerReport.Replica::voters)
+                .orElse(assigned.size());
+        List<BrokerReport.Replica> stored = reports.values().stream()
+                .filter(report -> !report.disk().state().equals(StoreHealth.FAILED.name()))
+                .map(report -> hosted(report.self().brokerId()))
+                .filter(BrokerReport.Replica::voter)
+                .toList();
+        long starting = assigned.stream().filter(this::isBeingCreated).count();
+        long running =
+                stored.stream().filter(replica -> replica.haltReason() == null).count();
+        if (running + starting > voters / 2) {
+            return Availability.ELECTING;
+        }
+        long unreported = assigned.stream().filter(this::runsWithoutReport).count();
+        return stored.size() + starting + unreported > voters / 2
+                ? Availability.MAJORITY_IMPAIRED
+                : Availability.MAJORITY_GONE;
+    }
+
+    private boolean isBeingCreated(ReplicaId replica) {
+        BrokerReport report = reports.get(replica.brokerId());
+        return report != null
+                && report.self().equals(replica)
+                && !report.disk().state().equals(StoreHealth.FAILED.name())
+                && !report.replicas().containsKey(group);
+    }
+
+    /** A broker pings only the peers that it knows, so only those with the newest metadata are witnesses. */
+    private boolean runsWithoutReport(ReplicaId replica) {
+        long newestVersion = reports.values().stream()
+                .mapToLong(BrokerReport::metadataVersion)
+                .max()
+                .orElse(0);
+        return !reports.containsKey(replica.brokerId())
+                && reports.values().stream()
+                        .anyMatch(report -> report.metadataVersion() == newestVersion
+                                && !report.unreachablePeers().contains(replica.brokerId()));
+    }
+
     PartitionHealth health(PartitionId id) {
         // A voter counts towards the quorum until it is removed, whether or not it is still assigned.
         Stream<ReplicaId> voters =
@@ -79,6 +129,7 @@ final class PartitionEvidence {
         return new PartitionHealth(
                 id,
                 leaderId,
+                availability(),
                 newest.term(),
                 newest.logStartOffset(),
                 newest.highWatermark(),

@@ -12,11 +12,36 @@ import org.jspecify.annotations.Nullable;
  * The replication state of one partition, or of the metadata log. Numbers that are not known are {@link BrokerReport#UNKNOWN}.
  *
  * @param leaderId the reachable leader that is in contact with a majority of the voters
+ * @param availability whether it serves requests, and if not, why
  * @param term the highest term among the reachable replicas
  * @param replicas the assigned replicas in order of preference, then voters that are being removed
  */
 public record PartitionHealth(
-        PartitionId id, int leaderId, int term, long logStartOffset, long highWatermark, List<Replica> replicas) {
+        PartitionId id,
+        int leaderId,
+        Availability availability,
+        int term,
+        long logStartOffset,
+        long highWatermark,
+        List<Replica> replicas) {
+    /** Whether a partition serves requests. Each cause of an outage has a different remedy. */
+    public enum Availability {
+        SERVING,
+        /** It has a leader, whose coordinator does not execute requests. */
+        COORDINATOR_WAITING,
+        /** It has no leader, although a majority of its voters is running or being created. */
+        ELECTING,
+        /** It has no leader, and a majority needs voters that have halted or whose running broker sent no report. */
+        MAJORITY_IMPAIRED,
+        /** It has no leader, and a majority needs voters on failed or replaced disks, or on unreachable brokers. */
+        MAJORITY_GONE;
+
+        /** Whether this state normally ends within an election timeout or two. */
+        boolean isTransient() {
+            return this == COORDINATOR_WAITING || this == ELECTING;
+        }
+    }
+
     /** The condition of a replica. The names are part of the public API. */
     public enum State {
         /** A voter that has stored everything the leader had when the check started. */

@@ -2,6 +2,7 @@ package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.cluster.health.ClusterHealth.Kind;
 import dev.balsa.broker.cluster.health.ClusterHealth.Problem;
+import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
 import dev.balsa.broker.cluster.health.PartitionHealth.State;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.log.StoreHealth;
@@ -73,18 +74,66 @@ final class ProblemList {
         }
     }
 
-    void addLeaderless(List<PartitionHealth> partitions) {
-        List<PartitionId> leaderless = partitions.stream()
-                .filter(partition -> !partition.hasLeader())
-                .map(PartitionHealth::id)
-                .toList();
-        if (!leaderless.isEmpty()) {
+    void addController(PartitionHealth metadataLog) {
+        if (!metadataLog.hasLeader()) {
             add(
-                    Kind.LEADERLESS,
+                    Kind.NO_CONTROLLER,
                     BrokerReport.UNKNOWN,
-                    "no leader for " + names(leaderless)
-                            + ", so reads and writes fail; start a majority of the replicas, or run `balsa cluster recover` if their data is lost");
+                    "the controller quorum has no leader, so topics cannot be changed; "
+                            + remedy(metadataLog.availability(), List.of(metadataLog)));
         }
+    }
+
+    void addUnavailable(List<PartitionHealth> partitions) {
+        Map<Availability, List<PartitionHealth>> leaderless = new TreeMap<>();
+        Map<Integer, List<PartitionId>> waiting = new TreeMap<>();
+        for (PartitionHealth partition : partitions) {
+            if (!partition.hasLeader()) {
+                leaderless
+                        .computeIfAbsent(partition.availability(), _ -> new ArrayList<>())
+                        .add(partition);
+            } else if (partition.availability() == Availability.COORDINATOR_WAITING) {
+                waiting.computeIfAbsent(partition.leaderId(), _ -> new ArrayList<>())
+                        .add(partition.id());
+            }
+        }
+        leaderless.forEach((cause, affected) -> add(
+                Kind.LEADERLESS,
+                BrokerReport.UNKNOWN,
+                "no leader for "
+                        + names(affected.stream().map(PartitionHealth::id).toList())
+                        + ", so reads and writes fail; " + remedy(cause, affected)));
+        waiting.forEach((id, affected) -> add(
+                Kind.COORDINATOR_UNAVAILABLE,
+                id,
+                "broker " + id + " leads " + names(affected)
+                        + " but does not serve their groups or transactions, because it has not caught up with their"
+                        + " logs or with the metadata log; check its disk and its connection to the controller"));
+    }
+
+    private static String remedy(Availability cause, List<PartitionHealth> leaderless) {
+        return switch (cause) {
+            case ELECTING ->
+                "a majority of the replicas is running but has not elected one; if this persists, check the network"
+                        + " and the disks of brokers " + brokers(leaderless, State.NO_LEADER, State.MISSING);
+            case MAJORITY_IMPAIRED ->
+                "a majority of the replicas exists; restart or reconnect brokers "
+                        + brokers(leaderless, State.HALTED, State.UNREACHABLE);
+            case MAJORITY_GONE ->
+                "a majority of the replicas is down or lost; start their brokers, or run `balsa cluster recover` if"
+                        + " their data is lost";
+            case SERVING, COORDINATOR_WAITING -> throw new IllegalArgumentException("not leaderless: " + cause);
+        };
+    }
+
+    private static List<Integer> brokers(List<PartitionHealth> partitions, State first, State second) {
+        return partitions.stream()
+                .flatMap(partition -> partition.replicas().stream())
+                .filter(replica -> replica.state() == first || replica.state() == second)
+                .map(replica -> replica.id().brokerId())
+                .distinct()
+                .sorted()
+                .toList();
     }
 
     void addReplicas(List<PartitionHealth> partitions) {

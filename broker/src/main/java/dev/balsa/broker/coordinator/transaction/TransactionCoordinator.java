@@ -85,6 +85,11 @@ public final class TransactionCoordinator implements Coordinator {
     }
 
     @Override
+    public boolean isServing() {
+        return runtime.isServing();
+    }
+
+    @Override
     public GroupListener listener() {
         return runtime;
     }

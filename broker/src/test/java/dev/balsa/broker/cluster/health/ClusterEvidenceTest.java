@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
 import com.google.re2j.Pattern;
 import dev.balsa.broker.cluster.health.BrokerReport.Progress;
+import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -58,7 +59,7 @@ class ClusterEvidenceTest {
     }
 
     private static BrokerReport.Replica follower(int term, long commitIndex, @Nullable String haltReason) {
-        return new BrokerReport.Replica(false, term, commitIndex, 0, 7, haltReason, List.of());
+        return new BrokerReport.Replica(false, term, commitIndex, 0, 7, true, 3, false, haltReason, List.of());
     }
 
     private void addBroker(ReplicaId id) {
@@ -96,11 +97,30 @@ class ClusterEvidenceTest {
     }
 
     private void lead(GroupId group, Progress... progress) {
-        report(1).replicas().put(group, new BrokerReport.Replica(true, 2, 10, 0, 7, null, List.of(progress)));
+        report(1).replicas().put(group, leader(false, progress));
+    }
+
+    private static BrokerReport.Replica leader(boolean waiting, Progress... progress) {
+        return new BrokerReport.Replica(true, 2, 10, 0, 7, true, 3, waiting, null, List.of(progress));
+    }
+
+    private ClusterEvidence evidence(Map<GroupId, PartitionEvidence> earlier) {
+        return new ClusterEvidence(1, image.image(), VOTERS, new TreeMap<>(reports), Map.of(), earlier);
+    }
+
+    private void assertLeaderless(Availability expected) {
+        ClusterHealth health = evidence(Map.of()).verdict();
+        assertEquals(expected, health.partitions().getFirst().availability());
+        assertEquals(
+                List.of(expected == Availability.MAJORITY_GONE),
+                health.problems().stream()
+                        .filter(problem -> problem.kind() == ClusterHealth.Kind.LEADERLESS)
+                        .map(problem -> problem.message().contains("cluster recover"))
+                        .toList());
     }
 
     private void assertProblems(String... prefixes) {
-        ClusterHealth health = new ClusterEvidence(1, image.image(), VOTERS, reports, Map.of()).verdict();
+        ClusterHealth health = evidence(Map.of()).verdict();
         assertLinesMatch(
                 Stream.of(prefixes).map(prefix -> Pattern.quote(prefix) + ".*"),
                 health.problems().stream().map(ClusterHealth.Problem::message));
@@ -185,6 +205,69 @@ class ClusterEvidenceTest {
     void leaderOfAnOlderTermIsNoLeader() {
         report(2).replicas().put(GROUP, follower(3, 10, null));
         assertProblems("no leader for t-0");
+    }
+
+    @Test
+    void runningMajorityNeedsNoRecovery() {
+        reports.remove(1);
+        reports.values().forEach(report -> report.unreachablePeers().add(1));
+        assertLeaderless(Availability.ELECTING);
+    }
+
+    @Test
+    void replicasThatAreBeingCreatedNeedNoRecovery() {
+        reports.values().forEach(report -> report.replicas().remove(GROUP));
+        assertLeaderless(Availability.ELECTING);
+    }
+
+    @Test
+    void haltedMajorityNeedsRecoveryOnlyIfItsDisksFailed() {
+        report(1).replicas().put(GROUP, follower(2, 10, "error"));
+        report(2).replicas().put(GROUP, follower(2, 10, "error"));
+        assertLeaderless(Availability.MAJORITY_IMPAIRED);
+        replaceReport(id(1), true, 5, new BrokerReport.Disk("FAILED", false, 0, 0));
+        replaceReport(id(2), true, 5, new BrokerReport.Disk("FAILED", false, 0, 0));
+        assertLeaderless(Availability.MAJORITY_GONE);
+    }
+
+    @Test
+    void brokerWithoutAReportIsGoneOnlyIfNoPeerReachesIt() {
+        lead(GROUP, inSync(1), silent(2), silent(3));
+        reports.keySet().removeAll(List.of(2, 3));
+        report(1).unreachablePeers().add(2);
+        assertLeaderless(Availability.MAJORITY_IMPAIRED);
+        report(1).unreachablePeers().add(3);
+        assertLeaderless(Availability.MAJORITY_GONE);
+    }
+
+    @Test
+    void emptyReplicasOnReplacedDisksAreNoMajority() {
+        for (int broker : List.of(1, 2)) {
+            addBroker(new ReplicaId(broker, new UUID(9, broker)));
+            report(broker)
+                    .replicas()
+                    .put(GROUP, new BrokerReport.Replica(false, 0, 0, 0, 0, false, 0, false, null, List.of()));
+        }
+        assertLeaderless(Availability.MAJORITY_GONE);
+    }
+
+    @Test
+    void earlierRoundCoversAnElectionButNotALostMajority() {
+        Map<GroupId, PartitionEvidence> earlier = evidence(Map.of()).groups("");
+        report(2).replicas().put(GROUP, follower(3, 10, null));
+        assertEquals(List.of(), evidence(earlier).verdict().problems());
+
+        reports.keySet().removeAll(List.of(1, 3));
+        report(2).unreachablePeers().addAll(List.of(1, 3));
+        assertEquals(
+                Availability.MAJORITY_GONE,
+                evidence(earlier).topic("t").getFirst().availability());
+    }
+
+    @Test
+    void coordinatorThatLeadsButDoesNotServe() {
+        report(1).replicas().put(GROUP, leader(true, inSync(1), inSync(2), inSync(3)));
+        assertProblems("broker 1 leads t-0 but does not serve");
     }
 
     @Test

@@ -104,6 +104,11 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
         return runtime.isMember();
     }
 
+    @Override
+    public boolean isServing() {
+        return runtime.isServing();
+    }
+
     /**
      * Executes a request. The future completes once a quorum has confirmed the result.
      *

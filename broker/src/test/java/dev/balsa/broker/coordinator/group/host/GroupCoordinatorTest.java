@@ -388,12 +388,14 @@ class GroupCoordinatorTest {
         CompletableFuture<CoordinatorReply> joining = fixture.join("b");
         fixture.raft.commitAll();
         assertEquals("open", reason(joining));
+        assertFalse(fixture.coordinator.isServing());
         assertEquals(6, member("a").assigned().size());
         fixture.topics.onMetadataChange(
                 MetadataDelta.ofLoaded(CoordinatorFixture.image(6).withVersion(9)));
         fixture.tick(50);
         fixture.raft.commitAll();
         assertTrue(joining.isDone());
+        assertTrue(fixture.coordinator.isServing());
         assertEquals(3, member("b").target().size());
     }
 
