@@ -2,6 +2,7 @@ package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.cluster.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.recovery.BrokerInspection;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.recovery.RecoveryPeers;
@@ -15,6 +16,7 @@ import dev.balsa.broker.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.FenceRequest;
 import dev.balsa.proto.internal.v1.ForceQuorumsRequest;
 import dev.balsa.proto.internal.v1.InspectBrokerRequest;
+import dev.balsa.proto.internal.v1.InspectBrokerResponse;
 import dev.balsa.proto.internal.v1.RecoveryServiceGrpc;
 import dev.balsa.raft.ReplicaId;
 import io.grpc.CallOptions;
@@ -42,14 +44,20 @@ public final class MaintenanceClient implements RecoveryPeers {
 
     private final BrokerIdentity identity;
     private final LocalRecovery local;
+    private final RollbackDetector detector;
     private final IntFunction<String> endpoints;
     private final CallChannels network;
 
     /** @param endpoints maps a broker id to the host:port of its peer listener, or to an empty string if that is unknown */
     public MaintenanceClient(
-            BrokerIdentity identity, LocalRecovery local, IntFunction<String> endpoints, CallChannels network) {
+            BrokerIdentity identity,
+            LocalRecovery local,
+            RollbackDetector detector,
+            IntFunction<String> endpoints,
+            CallChannels network) {
         this.identity = identity;
         this.local = local;
+        this.detector = detector;
         this.endpoints = endpoints;
         this.network = network;
     }
@@ -66,10 +74,7 @@ public final class MaintenanceClient implements RecoveryPeers {
                         STEP_TIMEOUT_MS)
                 .handle((response, thrown) -> {
                     if (thrown == null) {
-                        // The address of a lost machine may have been given to another broker.
-                        boolean isExpected = response.getClusterId().equals(identity.clusterId())
-                                && response.getDirectory().getBrokerId() == brokerId;
-                        return isExpected ? Optional.of(RecoveryMessages.decode(response)) : Optional.empty();
+                        return verify(brokerId, response);
                     }
                     Status.Code code = Status.fromThrowable(thrown).getCode();
                     if (code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED) {
@@ -77,6 +82,26 @@ public final class MaintenanceClient implements RecoveryPeers {
                     }
                     throw new CompletionException(failure(brokerId, thrown));
                 });
+    }
+
+    /** A recovery neither takes fences from a broker nor sends them to it unless their lineage is the same. */
+    private Optional<BrokerInspection> verify(int brokerId, InspectBrokerResponse response) {
+        ReplicaId directory = RecoveryMessages.decode(response.getDirectory());
+        // The address of a lost machine may have been given to another broker.
+        if (!response.getClusterId().equals(identity.clusterId())
+                || directory.brokerId() != brokerId
+                || detector.isFenced(directory)) {
+            return Optional.empty();
+        }
+        if (response.getStartId() != 0 && !detector.isAdmitted(brokerId, response.getStartId())) {
+            throw new CompletionException(Failure.of(
+                            ErrorReason.NO_LEADER,
+                            "broker " + identity.brokerId() + " has not verified the history of broker " + brokerId
+                                    + "; retry, and if that does not help, see the logs of both for a copied data"
+                                    + " directory")
+                    .toException());
+        }
+        return Optional.of(RecoveryMessages.decode(response));
     }
 
     @Override

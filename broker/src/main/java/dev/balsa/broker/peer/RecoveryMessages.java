@@ -20,9 +20,10 @@ import java.util.UUID;
 final class RecoveryMessages {
     private RecoveryMessages() {}
 
-    static InspectBrokerResponse encode(String clusterId, BrokerInspection broker) {
+    static InspectBrokerResponse encode(String clusterId, long startId, BrokerInspection broker) {
         return InspectBrokerResponse.newBuilder()
                 .setClusterId(clusterId)
+                .setStartId(startId)
                 .setDirectory(encode(broker.directory()))
                 .setMetadataVersion(broker.metadataVersion())
                 .addAllFenced(encode(broker.fenced()))

@@ -17,17 +17,19 @@ import java.util.List;
 /** Serves {@link LocalRecovery} on the peer listener. */
 public final class RecoveryService extends RecoveryServiceGrpc.RecoveryServiceImplBase {
     private final String clusterId;
+    private final long startId;
     private final LocalRecovery recovery;
 
-    public RecoveryService(String clusterId, LocalRecovery recovery) {
+    public RecoveryService(String clusterId, long startId, LocalRecovery recovery) {
         this.clusterId = clusterId;
+        this.startId = startId;
         this.recovery = recovery;
     }
 
     @Override
     public void inspectBroker(InspectBrokerRequest request, StreamObserver<InspectBrokerResponse> observer) {
         UnaryCalls.respond(
-                observer, recovery.inspect().thenApply(broker -> RecoveryMessages.encode(clusterId, broker)));
+                observer, recovery.inspect().thenApply(broker -> RecoveryMessages.encode(clusterId, startId, broker)));
     }
 
     @Override

@@ -61,7 +61,8 @@ public final class Broker implements AutoCloseable {
             metadata = new MetadataPublisher(storage.loaded());
             replication = new Replication(context, metadata, node.prober(), membership.detector());
             machines = new StateMachines(context, metadata, replication);
-            control = new ControlPlane(context, node, metadata, replication, machines, this::registration);
+            control = new ControlPlane(
+                    context, node, membership.detector(), metadata, replication, machines, this::registration);
             RequestMetrics requests = settings.httpListener().isEmpty()
                     ? null
                     : new RequestMetrics(

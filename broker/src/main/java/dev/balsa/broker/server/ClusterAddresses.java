@@ -34,6 +34,13 @@ final class ClusterAddresses implements PeerAddresses {
 
     @Override
     public Map<Integer, Endpoint> current() {
+        Map<Integer, Endpoint> addresses = listed();
+        prober.reached().forEach((id, endpoint) -> put(addresses, id, Endpoint.parse(endpoint)));
+        return addresses;
+    }
+
+    /** Like {@link #current}, but without the addresses that only probes have found. */
+    Map<Integer, Endpoint> listed() {
         Map<Integer, Endpoint> addresses = new TreeMap<>();
         for (ControllerVoter controller : controllers) {
             put(addresses, controller.brokerId(), controller.endpoint());
@@ -42,7 +49,6 @@ final class ClusterAddresses implements PeerAddresses {
         image.brokers().forEach((id, broker) -> put(addresses, id, Endpoint.parse(broker.peerEndpoint())));
         configured.forEach((id, endpoint) -> put(addresses, id, endpoint));
         addresses.keySet().removeIf(id -> hasLeft(image, id));
-        prober.reached().forEach((id, endpoint) -> put(addresses, id, Endpoint.parse(endpoint)));
         return addresses;
     }
 

@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.KnownLeaders;
+import dev.balsa.broker.cluster.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.health.BrokerInspector;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
@@ -52,6 +53,7 @@ final class ControlPlane {
     ControlPlane(
             BrokerContext context,
             Node node,
+            RollbackDetector detector,
             MetadataSource metadata,
             Replication replication,
             StateMachines machines,
@@ -148,7 +150,7 @@ final class ControlPlane {
         var localRecovery =
                 new LocalRecovery(storage.self(), replication.host, node::fence, metadata, context.wallClock());
         maintenancePeers = new MaintenanceClient(
-                identity, localRecovery, addresses::endpoint, context.network().calls());
+                identity, localRecovery, detector, addresses::endpoint, context.network().calls());
         recovery = new ClusterRecovery(
                 storage.self(),
                 () -> addresses.current().keySet(),
@@ -161,7 +163,7 @@ final class ControlPlane {
                 new RepairService(identity.clusterId(), storage.logs()),
                 new ControllerService(handler),
                 new ReportService(identity, inspector),
-                new RecoveryService(identity.clusterId(), localRecovery));
+                new RecoveryService(identity.clusterId(), detector.startId(), localRecovery));
     }
     /**
      * Requires two witnesses: a broker that only this one or only the controller cannot reach may still serve

@@ -132,6 +132,11 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
     }
 
     @Override
+    public Map<Integer, Endpoint> listedAddresses() {
+        return addresses.listed();
+    }
+
+    @Override
     public Collection<List<ReplicaId>> voterSets() {
         Set<List<ReplicaId>> sets = new LinkedHashSet<>();
         Broker running = broker;

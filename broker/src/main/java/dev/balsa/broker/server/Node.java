@@ -31,6 +31,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -130,9 +131,16 @@ public final class Node implements AutoCloseable {
         return broker != null && broker.isReady();
     }
 
-    /** Describes each quarantined directory that may hold acknowledged records which the cluster has lost. */
+    /**
+     * Describes each quarantined directory that may hold acknowledged records which the cluster has lost, and each
+     * peer that may continue another branch of the cluster.
+     */
     public List<String> divergences() {
-        return divergences;
+        Membership current = membership;
+        return current == null
+                ? divergences
+                : Stream.concat(divergences.stream(), current.detector().doubts().stream())
+                        .toList();
     }
 
     /** Returns whether the node has ended because its data directory was decommissioned. */

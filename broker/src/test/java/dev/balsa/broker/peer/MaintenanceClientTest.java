@@ -26,6 +26,7 @@ class MaintenanceClientTest {
             MaintenanceClient client = new MaintenanceClient(
                     new BrokerIdentity("cluster", 1),
                     null,
+                    null,
                     _ -> name,
                     endpoint -> InProcessChannelBuilder.forName(endpoint).build());
             assertEquals(ErrorReason.NO_LEADER, reason(client.inspect(2)));

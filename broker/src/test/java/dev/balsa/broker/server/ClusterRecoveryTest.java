@@ -147,6 +147,34 @@ class ClusterRecoveryTest {
 
     @Test
     @Tag("long")
+    void recoveredCopySparesTheCluster() throws Exception {
+        List<String> incarnations = incarnations();
+        kill(1, 2, 3);
+        try (LocalBrokers copies = new LocalBrokers(directory.resolve("copies"), 3, 3);
+                var copyAdmin = new BalsaAdmin(Map.of("bootstrap.servers", "127.0.0.1:" + copies.clientPort(1)))) {
+            try (Stream<Path> files = Files.walk(brokers.directory(1))) {
+                for (Path file : files.skip(1).toList()) {
+                    Files.copy(file, copies.directory(1).resolve(brokers.directory(1).relativize(file)));
+                }
+            }
+            copies.start(1);
+            await().until(() -> copyAdmin.maintenance().advanceRecovery(List.of(2, 3)), RecoveryPlan::complete);
+
+            // Without broker 1, only the address tells the copy from a recovered original.
+            start(2, 3);
+            await().until(() -> Stream.of(2, 3)
+                    .allMatch(id -> !brokers.node(id).divergences().isEmpty()));
+            produce(2, "triple", 0, "later");
+            start(1);
+            awaitHealthy();
+            assertEquals(incarnations, incarnations());
+            assertRecords(1, "kept", "later");
+            assertEquals(List.of("kept"), BrokerCalls.fetchAll(copies, 1, "triple", 0));
+        }
+    }
+
+    @Test
+    @Tag("long")
     void observerAheadOfTheSurvivingControllerIsTheSource() throws Exception {
         start(4);
         BrokerCalls.awaitReady(brokers);

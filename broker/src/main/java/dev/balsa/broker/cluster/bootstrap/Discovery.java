@@ -4,6 +4,7 @@ import dev.balsa.proto.internal.v1.NodeState;
 import java.io.IOException;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Optional;
 
 /** One phase of a node's conversation with its peers, driven by a {@link Prober}. */
 public interface Discovery {
@@ -22,6 +23,11 @@ public interface Discovery {
 
     /** Builds the next request for a node. */
     NodeState request(int nodeId);
+
+    /** Returns why the sender of a response is not the node that was addressed, although it has that node's id. */
+    default Optional<String> checkSender(NodeState response) {
+        return Optional.empty();
+    }
 
     /** Processes the response of the node that was addressed. */
     void onResponse(NodeState request, NodeState response) throws IOException;

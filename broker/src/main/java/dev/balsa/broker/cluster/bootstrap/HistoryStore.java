@@ -84,6 +84,12 @@ public final class HistoryStore {
         return peers.get(incarnation);
     }
 
+    /** Compares a history with the remembered one. A directory that this node never met continues trivially. */
+    Lineage lineage(DirectoryHistory presented) {
+        DirectoryHistory remembered = peer(presented.getIncarnation());
+        return remembered == null ? new Lineage.Continues() : Lineage.of(remembered, presented);
+    }
+
     /** Stores a history that continues the remembered one. */
     synchronized void remember(DirectoryHistory history) {
         DirectoryHistory known = peers.get(history.getIncarnation());

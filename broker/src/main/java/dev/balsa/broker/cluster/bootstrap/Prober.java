@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -92,7 +93,7 @@ public final class Prober implements AutoCloseable {
         return reconnects.getOrDefault(nodeId, 0);
     }
 
-    /** Returns whether another node or cluster last responded at this node's address. Any thread. */
+    /** Returns whether another node, another cluster or a copy last responded at this node's address. Any thread. */
     public boolean isMisdirected(int nodeId) {
         return misdirected.contains(nodeId);
     }
@@ -209,14 +210,14 @@ public final class Prober implements AutoCloseable {
         boolean foreign = !request.getClusterId().isEmpty()
                 && !response.getClusterId().isEmpty()
                 && !request.getClusterId().equals(response.getClusterId());
-        if (foreign || response.getNodeId() != id) {
+        Optional<String> problem = foreign || response.getNodeId() != id
+                ? Optional.of("node " + response.getNodeId()
+                        + (foreign ? " of another cluster (" + response.getClusterId() + ")" : "")
+                        + " listens there; correct controller.quorum.voters")
+                : discovery.checkSender(response);
+        if (problem.isPresent()) {
             misdirected.add(id);
-            failed(
-                    id,
-                    peer,
-                    "node " + response.getNodeId()
-                            + (foreign ? " of another cluster (" + response.getClusterId() + ")" : "")
-                            + " listens there; correct controller.quorum.voters");
+            failed(id, peer, problem.get());
             discovery.onFailure(id, Discovery.ProbeFailure.ERROR);
             return;
         }

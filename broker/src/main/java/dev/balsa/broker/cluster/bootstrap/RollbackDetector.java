@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.bootstrap;
 
+import dev.balsa.broker.cluster.bootstrap.BranchChecker.Verdict;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.peer.transport.PeerAdmission;
 import dev.balsa.common.net.Endpoint;
@@ -36,11 +37,16 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     private static final int GOSSIP_FANOUT = 8;
     private static final int CONTACT_MS = 1_500;
     private static final int LAST_RETRIES_MS = 750;
+    /** Exceeds the time between two probes of an address that alternates with one that times out. */
+    private static final int FOREIGN_MS = 6_000;
 
     /** The detector's view of the rest of the node. */
     public interface Host {
-        /** Returns the peer addresses from configuration and metadata. */
+        /** Returns the addresses at which peers were last reached, or else those of {@link #listedAddresses}. */
         Map<Integer, Endpoint> addresses();
+
+        /** Returns the peer addresses from configuration and metadata. */
+        Map<Integer, Endpoint> listedAddresses();
 
         /** Returns the voters of every Raft group that has a log on this node. */
         Collection<List<ReplicaId>> voterSets();
@@ -52,7 +58,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         void admissionChanged(int nodeId, boolean admitted);
     }
 
-    private record Contact(String incarnation, long heardMs) {}
+    private record Contact(String incarnation, String endpoint, long heardMs) {}
+
+    private record ForeignNode(String description, long heardMs) {}
 
     /** @param incarnation empty if a third node reported the address */
     private record Announcement(String endpoint, String incarnation) {}
@@ -61,16 +69,19 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     private final HistoryStore store;
     private final Prober prober;
     private final Host host;
+    private final BranchChecker branches;
     private final long checkUntilMs;
     private final long retryMs;
     private final Map<Integer, Long> failingSinceMs = new TreeMap<>();
     private final Map<Integer, DirectoryHistory> admitted = new ConcurrentSkipListMap<>();
     private final Map<Integer, Contact> contacts = new TreeMap<>();
     private final Map<Integer, Announcement> announced = new TreeMap<>();
+    private final Map<Integer, ForeignNode> foreign = new TreeMap<>();
     private final Map<Integer, Long> gossipDueMs = new TreeMap<>();
     private final Set<Integer> checked = new TreeSet<>();
     private final Set<Integer> reportingDuplicate = new TreeSet<>();
     private final Set<String> loggedRollbacks = new TreeSet<>();
+    private volatile List<String> doubts = List.of();
     private long flushDueMs;
     private boolean running;
     private boolean reportedDecommissioned;
@@ -82,6 +93,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         this.store = store;
         this.prober = prober;
         this.host = host;
+        this.branches = new BranchChecker(store, host::listedAddresses);
         prober.setBrokerRunning(false);
         this.retryMs = Math.min(LAST_RETRIES_MS, checkTimeoutMs);
         this.checkUntilMs = prober.nowMs() + checkTimeoutMs - retryMs;
@@ -107,6 +119,27 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     /** Returns the decision to quarantine this node's data, if there is one. */
     public Optional<Eviction> eviction() {
         return Optional.ofNullable(eviction);
+    }
+
+    /** Describes each ignored peer that may be a copy, unless its original is known to run. Any thread. */
+    public List<String> doubts() {
+        return doubts;
+    }
+
+    /** Returns whether this start of a peer may replicate with this node. Any thread. */
+    public boolean isAdmitted(int nodeId, long startId) {
+        DirectoryHistory peer = admitted.get(nodeId);
+        return peer != null && Lineage.lastStart(peer).getId() == startId;
+    }
+
+    /** Returns whether a data directory is fenced on this node. Any thread. */
+    public boolean isFenced(ReplicaId directory) {
+        return store.fenced().containsKey(directory.incarnation().toString());
+    }
+
+    /** Returns the random id of this start. Any thread. */
+    public long startId() {
+        return Lineage.lastStart(store.own()).getId();
     }
 
     /** Returns whether every peer has responded or is unreachable. A majority is not enough: one peer may be the only witness. */
@@ -141,6 +174,11 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         if (prober.nowMs() >= flushDueMs) {
             flushDueMs = prober.nowMs() + FLUSH_INTERVAL_MS;
             flush();
+            foreign.values().removeIf(node -> prober.nowMs() - node.heardMs() > FOREIGN_MS);
+            doubts = foreign.entrySet().stream()
+                    .filter(node -> recentContact(node.getKey()) == null)
+                    .map(node -> node.getValue().description())
+                    .toList();
         }
     }
 
@@ -181,14 +219,24 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     }
 
     @Override
+    public Optional<String> checkSender(NodeState response) {
+        return verify(response, true) instanceof Verdict.Foreign(String reason)
+                ? Optional.of(reason)
+                : Optional.empty();
+    }
+
+    @Override
     public void onResponse(NodeState request, NodeState response) throws IOException {
         int id = response.getNodeId();
         checked.add(id);
-        reportedDecommissioned |= response.getDecommissioned();
+        reportingDuplicate.remove(id);
+        if (!(verify(response, true) instanceof Verdict.Verified) || !exchangeFences(response)) {
+            return;
+        }
+        reportedDecommissioned |=
+                response.getDecommissioned() && store.lineage(response.getHistory()) instanceof Lineage.Continues;
         if (response.getIdInUse()) {
             reportingDuplicate.add(id);
-        } else {
-            reportingDuplicate.remove(id);
         }
         receive(
                 response,
@@ -211,7 +259,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
 
     @Override
     public NodeState onRequest(NodeState request) throws IOException {
-        receive(request, false);
+        if (verify(request, false) instanceof Verdict.Verified && exchangeFences(request)) {
+            receive(request, false);
+        }
         return state(request.getNodeId(), request.getComplete())
                 .setIdInUse(isDuplicate(request))
                 .setDecommissioned(isDecommissioned(request.getNodeId(), request.getIncarnation()))
@@ -263,22 +313,58 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         return state;
     }
 
-    /** @param informed the peer built this message knowing all partners of this node */
-    private void receive(NodeState peer, boolean informed) throws IOException {
+    private Verdict verify(NodeState peer, boolean isResponse) {
+        int id = peer.getNodeId();
         if (!peer.getClusterId().equals(self.getClusterId())
+                || id == self.getNodeId()
                 || store.fenced().containsKey(peer.getIncarnation())
-                || isDecommissioned(peer.getNodeId(), peer.getIncarnation())
-                || isDuplicate(peer)) {
-            return;
+                || isDecommissioned(id, peer.getIncarnation())) {
+            return new Verdict.Unverified();
         }
+        Verdict verdict = branches.check(peer, isResponse);
+        switch (verdict) {
+            case Verdict.Verified _ -> {}
+            case Verdict.Unverified _ -> {
+                gossipDueMs.remove(id);
+                // The address of an unverified fence is tried only if there is no other one.
+                if (!isDuplicate(peer) && (hasSameFences(peer) || !targets().containsKey(id))) {
+                    announced.put(id, new Announcement(peer.getEndpoint(), peer.getIncarnation()));
+                }
+            }
+            case Verdict.Foreign(String reason) -> {
+                String description = "node " + id + " at " + peer.getEndpoint() + " is ignored because " + reason
+                        + ". If that node is a copy, stop it. If its cluster replaces this one, stop node "
+                        + self.getNodeId() + " and empty its data directories";
+                if (foreign.put(id, new ForeignNode(description, prober.nowMs())) == null) {
+                    LOG.warn("The {}", description);
+                }
+            }
+        }
+        return verdict;
+    }
+
+    /** Adopts a verified peer's fences. Returns false if it lacks some of ours, and so may be from an abandoned branch. */
+    private boolean exchangeFences(NodeState peer) {
         store.fence(peer.getFencedMap());
         if (peer.containsFenced(self.getIncarnation())) {
             evict(Eviction.Cause.FENCED, "the cluster was recovered without this data directory");
         }
+        return hasSameFences(peer);
+    }
+
+    private boolean hasSameFences(NodeState peer) {
+        return store.fenced().keySet().equals(peer.getFencedMap().keySet());
+    }
+
+    /** @param informed the peer built this message knowing all partners of this node */
+    private void receive(NodeState peer, boolean informed) throws IOException {
+        if (isDuplicate(peer)) {
+            return;
+        }
         announced.put(peer.getNodeId(), new Announcement(peer.getEndpoint(), peer.getIncarnation()));
         // The controllers may have changed while this node was away, or since its configuration was written.
         peer.getControllersMap().forEach((id, endpoint) -> announced.putIfAbsent(id, new Announcement(endpoint, "")));
-        Lineage lineage = lineage(peer.getHistory());
+        Lineage lineage = store.lineage(peer.getHistory());
         if (lineage instanceof Lineage.Forked fork) {
             onRollbackOf(peer.getHistory(), fork);
         }
@@ -290,14 +376,13 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
                 checkThirdParty(known);
             }
         }
-        if (current && eviction == null && peer.getRunning() && lineage instanceof Lineage.Continues) {
+        if (current
+                && eviction == null
+                && peer.getRunning()
+                && !peer.getIdInUse()
+                && lineage instanceof Lineage.Continues) {
             accept(peer);
         }
-    }
-
-    private Lineage lineage(DirectoryHistory presented) {
-        DirectoryHistory remembered = store.peer(presented.getIncarnation());
-        return remembered == null ? new Lineage.Continues() : Lineage.of(remembered, presented);
     }
 
     private boolean checkOwn(DirectoryHistory remembered, int witness, boolean informed) {
@@ -324,7 +409,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         if (store.peer(history.getIncarnation()) == null || store.fenced().containsKey(history.getIncarnation())) {
             return;
         }
-        Lineage lineage = lineage(history);
+        Lineage lineage = store.lineage(history);
         if (lineage instanceof Lineage.Continues) {
             store.remember(history);
         } else if (lineage instanceof Lineage.Forked fork && fork.later()) {
@@ -363,7 +448,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     private void accept(NodeState peer) throws IOException {
         int id = peer.getNodeId();
         DirectoryHistory history = peer.getHistory();
-        contacts.put(id, new Contact(peer.getIncarnation(), prober.nowMs()));
+        contacts.put(id, new Contact(peer.getIncarnation(), peer.getEndpoint(), prober.nowMs()));
         store.remember(history);
         DirectoryHistory before = admitted.get(id);
         if (before != null && Lineage.lastStart(before).equals(Lineage.lastStart(history))) {
@@ -393,7 +478,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     private boolean isDuplicate(NodeState peer) {
         Contact contact = recentContact(peer.getNodeId());
         return peer.getNodeId() == self.getNodeId()
-                || (contact != null && !contact.incarnation().equals(peer.getIncarnation()));
+                || (contact != null
+                        && !(contact.incarnation().equals(peer.getIncarnation())
+                                && contact.endpoint().equals(peer.getEndpoint())));
     }
 
     private @Nullable Contact recentContact(int nodeId) {
