@@ -35,7 +35,7 @@ final class ClusterSimulator {
      * @param nodes brokers of each cluster, 0 to let the seed decide
      * @param threads seeds to run in parallel
      * @param operatorFaults whether to add operator faults and crashes during bootstrap
-     * @param load the workload
+     * @param load the workload; null if the user named none
      * @param membership whether to change brokers, controllers and placement
      * @param isReplay whether a single seed is replayed
      * @param onlyFaults ids of the faults to keep in a replay; null for all
@@ -48,7 +48,7 @@ final class ClusterSimulator {
             int nodes,
             int threads,
             boolean operatorFaults,
-            LoadKind load,
+            @Nullable LoadKind load,
             boolean membership,
             boolean isReplay,
             @Nullable SortedSet<Integer> onlyFaults,
@@ -61,11 +61,17 @@ final class ClusterSimulator {
         // command's log level before the first logger is created.
         System.setProperty(LOG_LEVEL, Objects.requireNonNullElse(System.getenv(LOG_LEVEL), "off"));
         BrokerLogging.install();
-        VirtualOptions options = (request.operatorFaults() ? VirtualOptions.OPERATOR_FAULTS : VirtualOptions.DEFAULT)
-                .withBrokers(request.nodes())
-                .withMembership(request.membership())
-                .withLoad(request.load());
+        VirtualOptions options = options(request).withBrokers(request.nodes());
         return request.isReplay() ? replay(request, options, terminal) : runSeeds(request, options, terminal);
+    }
+
+    private static VirtualOptions options(Request request) {
+        if (request.load() == null && !request.operatorFaults() && !request.membership()) {
+            return VirtualOptions.SWARM;
+        }
+        return (request.operatorFaults() ? VirtualOptions.OPERATOR_FAULTS : VirtualOptions.DEFAULT)
+                .withMembership(request.membership())
+                .withLoad(Objects.requireNonNullElse(request.load(), LoadKind.RAW));
     }
 
     private static int runSeeds(Request request, VirtualOptions options, Terminal terminal)
@@ -93,10 +99,10 @@ final class ClusterSimulator {
                 summary.faults(),
                 summary.simulatedMs() / 1e3,
                 seconds));
-        if (options.transactions()) {
+        if (summary.transactions().total() > 0) {
             terminal.line(summary.transactions().toString());
         }
-        if (request.operatorFaults()) {
+        if (request.operatorFaults() || options.swarm()) {
             terminal.line(summary.reportedLosses()
                     + " acknowledged records were lost in rollbacks without a witness and reported by cluster health");
         }

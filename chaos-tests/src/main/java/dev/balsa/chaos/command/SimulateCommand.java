@@ -26,7 +26,8 @@ import picocli.CommandLine.Option;
         description = {
             "Runs Raft on simulated disks, networks and clocks with seeded faults, and checks "
                     + "invariants in every state.",
-            "With --cluster, simulates complete brokers and clients and checks the clients' history.",
+            "With --cluster, simulates complete brokers and clients and checks the clients' history. Each seed "
+                    + "draws its own workloads and faults, unless --load, --operator-faults or --membership is given.",
             "Exits with 0 if there is no violation and every seed had sufficient coverage, otherwise 1."
         },
         footer = {
@@ -110,9 +111,9 @@ final class SimulateCommand implements Callable<Integer> {
 
     @Option(
             names = "--load",
-            paramLabel = "transactions|compaction|idle",
+            paramLabel = "raw|transactions|compaction|idle",
             description =
-                    "With --cluster: run transactions and move replicas, write to compacted topics, or leave most partitions idle, instead of the default workload.")
+                    "With --cluster: run one workload at a high rate: produce, fetch and groups; transactions; compacted topics; or idle partitions.")
     private @Nullable String load;
 
     @Option(
@@ -139,10 +140,11 @@ final class SimulateCommand implements Callable<Integer> {
         require(wholeClusters || load == null, "--load needs --cluster");
         require(
                 load == null
+                        || load.equals(LoadKind.RAW.text())
                         || load.equals(LoadKind.TRANSACTIONS.text())
                         || load.equals(LoadKind.COMPACTION.text())
                         || load.equals(LoadKind.IDLE.text()),
-                "--load must be transactions, compaction or idle, or omitted for the default workload");
+                "--load must be raw, transactions, compaction or idle, or omitted for a random mix");
         require(
                 !membership || (wholeClusters && !operatorFaults && load == null),
                 "--membership needs --cluster, without --operator-faults or --load");
@@ -197,7 +199,7 @@ final class SimulateCommand implements Callable<Integer> {
                 nodes,
                 threads == 0 ? Runtime.getRuntime().availableProcessors() : threads,
                 operatorFaults,
-                load == null ? LoadKind.RAW : LoadKind.ofText(load).orElseThrow(),
+                load == null ? null : LoadKind.ofText(load).orElseThrow(),
                 membership,
                 replaySeed != null,
                 faults == null ? null : ids(faults),

@@ -108,7 +108,7 @@ final class Injector {
                         hosts,
                         host -> host.limits().limitCpu(percent),
                         host -> host.limits().removeCpuLimit());
-            case Fault.CrashClient _, Fault.Operator _, Fault.BootstrapCrash _ ->
+            case Fault.CrashClient _, Fault.Operator _, Fault.BootstrapCrash _, Fault.Simulated _ ->
                 throw new UnsupportedOperationException(fault.kind().text() + " cannot be injected into a broker");
         };
     }

@@ -237,4 +237,43 @@ public sealed interface Fault {
             return FaultKind.CRASH_CLIENT;
         }
     }
+
+    /** A fault that only the cluster simulator injects. */
+    sealed interface Simulated extends Fault {}
+
+    /**
+     * @param seconds the error of the wall clock, negative for the past
+     * @param atBoot whether the broker restarts with that clock; at the plan's time 0, it has it from its first start
+     * @param isCorrected false if the clock stays wrong until the run ends
+     */
+    record WrongClock(int seconds, boolean atBoot, boolean isCorrected) implements Simulated {
+        @Override
+        public FaultKind kind() {
+            return FaultKind.WRONG_CLOCK;
+        }
+    }
+
+    /** Drops the metadata log's Raft messages from and to the target, whose partitions keep their majorities. */
+    record MetadataCut() implements Simulated {
+        @Override
+        public FaultKind kind() {
+            return FaultKind.METADATA_CUT;
+        }
+    }
+
+    /** Cuts the link between the target and the active controller, or the next broker if that is the target. */
+    record ControllerCut() implements Simulated {
+        @Override
+        public FaultKind kind() {
+            return FaultKind.CONTROLLER_CUT;
+        }
+    }
+
+    /** Recovers a copy of the target's disk by force on another machine, then lets it reach the cluster. */
+    record StrayCopy() implements Simulated {
+        @Override
+        public FaultKind kind() {
+            return FaultKind.STRAY_COPY;
+        }
+    }
 }

@@ -41,7 +41,11 @@ public enum FaultKind {
     SWAPPED_VOTERS("swapped-voters", Scope.OPERATOR),
     UNREACHABLE_VOTERS("unreachable-voters", Scope.OPERATOR),
     WRONG_ADVERTISED_ADDRESS("wrong-advertised-address", Scope.OPERATOR),
-    BOOTSTRAP_CRASH("bootstrap-crash", Scope.OPERATOR);
+    BOOTSTRAP_CRASH("bootstrap-crash", Scope.OPERATOR),
+    WRONG_CLOCK("wrong-clock", Scope.SIMULATED),
+    METADATA_CUT("metadata-cut", Scope.SIMULATED),
+    CONTROLLER_CUT("controller-cut", Scope.SIMULATED),
+    STRAY_COPY("stray-copy", Scope.SIMULATED);
 
     /** The targets that a generated plan may choose. */
     enum Scope {
@@ -59,6 +63,8 @@ public enum FaultKind {
         CLIENT,
         /** Generated only by {@link OperatorPlan}. */
         OPERATOR,
+        /** Generated only by {@link SwarmPlan}, for the simulator. */
+        SIMULATED,
         /** Deliberately violates the guarantees to test the checkers. Never generated. */
         CONTROL
     }
@@ -82,7 +88,7 @@ public enum FaultKind {
 
     /** Whether {@link PlanGenerator} may choose it. */
     public boolean isGenerated() {
-        return scope != Scope.CONTROL && scope != Scope.OPERATOR;
+        return scope != Scope.CONTROL && scope != Scope.OPERATOR && scope != Scope.SIMULATED;
     }
 
     /** Whether the target's data is corrupted or lost and must be repaired from other replicas. */
@@ -100,7 +106,7 @@ public enum FaultKind {
 
     /** Whether the plan is suspended before this fault until {@code cluster health} succeeds, as an operator would wait. */
     public boolean awaitsHealth() {
-        return corruptsDisk() && OperatorScript.KINDS.contains(this);
+        return this == STRAY_COPY || (corruptsDisk() && OperatorScript.KINDS.contains(this));
     }
 
     /** Whether the target may lose fsynced data. */

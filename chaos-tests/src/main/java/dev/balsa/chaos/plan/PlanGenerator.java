@@ -139,7 +139,11 @@ public final class PlanGenerator {
                     DELETE_STATE,
                     SWAPPED_VOTERS,
                     UNREACHABLE_VOTERS,
-                    WRONG_ADVERTISED_ADDRESS -> between(500, 4_000);
+                    WRONG_ADVERTISED_ADDRESS,
+                    WRONG_CLOCK,
+                    METADATA_CUT,
+                    CONTROLLER_CUT,
+                    STRAY_COPY -> between(500, 4_000);
         };
     }
 
@@ -187,6 +191,8 @@ public final class PlanGenerator {
             case MEMORY_LIMIT -> new Fault.MemoryLimit(between(512, 1_024));
             case CPU_LIMIT -> new Fault.CpuLimit(between(10, 50));
             case CRASH_CLIENT -> new Fault.CrashClient();
+            case WRONG_CLOCK, METADATA_CUT, CONTROLLER_CUT, STRAY_COPY ->
+                throw new IllegalArgumentException(kind.text() + " is drawn by SwarmPlan");
         };
     }
 
@@ -197,7 +203,7 @@ public final class PlanGenerator {
         return switch (kind.scope()) {
             case CLIENT -> new Target.Client(pick());
             case ALL_BROKERS -> new Target.All();
-            case SINGLE, ONE_DISK, EXCLUSIVE, OPERATOR, CONTROL -> single();
+            case SINGLE, ONE_DISK, EXCLUSIVE, OPERATOR, SIMULATED, CONTROL -> single();
             case ANY -> random.nextInt(100) < WIDE_TARGET_PERCENT ? wide() : narrow();
         };
     }
@@ -211,7 +217,7 @@ public final class PlanGenerator {
     }
 
     /** Favours brokers with a role, because most bugs are in failover. */
-    private Target single() {
+    Target single() {
         List<IntFunction<Target>> choices = new ArrayList<>();
         choices.add(Target.One::new);
         choices.add(pick -> new Target.ControllerLeader());

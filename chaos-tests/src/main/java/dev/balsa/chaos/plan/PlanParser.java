@@ -128,12 +128,28 @@ final class PlanParser {
             case MEMORY_LIMIT -> new Fault.MemoryLimit(singleArgument(call, 1, 1 << 20));
             case CPU_LIMIT -> new Fault.CpuLimit(singleArgument(call, 1, 10_000));
             case CRASH_CLIENT -> withoutArguments(call, new Fault.CrashClient());
+            case WRONG_CLOCK ->
+                new Fault.WrongClock(
+                        argument(call, 0, 3, -1_000_000_000, 1_000_000_000),
+                        isFirstOf(call, 1, "boot", "running"),
+                        isFirstOf(call, 2, "corrected", "kept"));
+            case METADATA_CUT -> withoutArguments(call, new Fault.MetadataCut());
+            case CONTROLLER_CUT -> withoutArguments(call, new Fault.ControllerCut());
+            case STRAY_COPY -> withoutArguments(call, new Fault.StrayCopy());
         };
     }
 
     private Fault withoutArguments(Call call, Fault fault) throws PlanFormatException {
         expect(call, 0);
         return fault;
+    }
+
+    private boolean isFirstOf(Call call, int index, String first, String second) throws PlanFormatException {
+        String word = call.arguments().get(index);
+        if (!word.equals(first) && !word.equals(second)) {
+            throw syntaxError(call.name() + " takes " + first + " or " + second + ", not " + word);
+        }
+        return word.equals(first);
     }
 
     private boolean isInbound(Call call) throws PlanFormatException {

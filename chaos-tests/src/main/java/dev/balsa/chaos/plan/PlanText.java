@@ -64,7 +64,12 @@ public final class PlanText {
             case Fault.MemoryLimit(int sizeMebibytes) -> call(name, sizeMebibytes);
             case Fault.CpuLimit(int percent) -> call(name, percent);
             case Fault.BootstrapCrash(int step) -> call(name, step);
+            case Fault.WrongClock(int seconds, boolean atBoot, boolean isCorrected) ->
+                call(name, seconds + (atBoot ? ",boot" : ",running") + (isCorrected ? ",corrected" : ",kept"));
             case Fault.Kill _,
+                    Fault.MetadataCut _,
+                    Fault.ControllerCut _,
+                    Fault.StrayCopy _,
                     Fault.Pause _,
                     Fault.Restart _,
                     Fault.RollingRestart _,

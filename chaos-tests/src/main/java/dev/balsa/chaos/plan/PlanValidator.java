@@ -28,6 +28,9 @@ public record PlanValidator(int brokers, List<String> partitions, List<String> g
 
     private Optional<String> error(PlannedFault planned) {
         FaultKind kind = planned.fault().kind();
+        if (planned.fault() instanceof Fault.Simulated) {
+            return Optional.of(kind.text() + " exists only in balsa simulate --cluster");
+        }
         if (OperatorScript.KINDS.contains(kind) && brokers < 3) {
             return Optional.of(kind.text() + " needs at least 3 brokers");
         }

@@ -77,6 +77,7 @@ final class Simplifications {
                     Fault.LyingSync _,
                     Fault.Operator _,
                     Fault.BootstrapCrash _,
+                    Fault.Simulated _,
                     Fault.ClockDrift _,
                     Fault.MemoryLimit _,
                     Fault.CpuLimit _,

@@ -92,6 +92,7 @@ public final class ApiInjection implements Injection {
                     Fault.Truncate _,
                     Fault.Operator _,
                     Fault.BootstrapCrash _,
+                    Fault.Simulated _,
                     Fault.ClockDrift _,
                     Fault.MemoryLimit _,
                     Fault.CpuLimit _,

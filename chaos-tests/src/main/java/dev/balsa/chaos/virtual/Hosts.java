@@ -4,6 +4,9 @@ import dev.balsa.common.net.Endpoint;
 
 /** Names and numbers of simulated hosts. A broker's host number is its id; clients start at {@link #FIRST_CLIENT}. */
 final class Hosts {
+    /** Added to a broker's id for the host that runs a copy of its disk. */
+    static final int FIRST_COPY = 50;
+
     static final int FIRST_CLIENT = 100;
     static final int CLIENT_PORT = 9092;
     static final int PEER_PORT = 9192;

@@ -6,6 +6,7 @@ import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
+import java.util.Map;
 
 /** Creates a topic, retrying until the cluster is available. */
 final class TopicCreator extends RawClient {
@@ -15,11 +16,16 @@ final class TopicCreator extends RawClient {
     private boolean isCreated;
 
     TopicCreator(ClientProcess process, WorkloadContext context, int replicas) {
+        this(process, context, replicas, Map.of());
+    }
+
+    TopicCreator(ClientProcess process, WorkloadContext context, int replicas, Map<String, String> configs) {
         super(process, context);
         this.request = CreateTopicRequest.newBuilder()
                 .setName(context.topic())
                 .setPartitions(context.partitions().size())
                 .setReplicationFactor(replicas)
+                .putAllConfigs(configs)
                 .build();
     }
 

@@ -25,6 +25,8 @@ final class VirtualAdmin extends RawClient {
     private final List<VirtualMachine> machines;
     private final List<Waiter> waiters = new ArrayList<>();
 
+    private Runnable healthListener = () -> {};
+
     VirtualAdmin(ClientProcess process, WorkloadContext context, List<VirtualMachine> machines) {
         super(process, context);
         this.machines = machines;
@@ -41,17 +43,30 @@ final class VirtualAdmin extends RawClient {
 
     /** Runs {@code cluster recover} to completion, then {@code then}; fails the run on a timeout. */
     void recover(Runnable then) {
-        recover(deadlineMs(), then);
+        recover(List.of(), deadlineMs(), then);
     }
 
-    private void recover(long deadlineMs, Runnable then) {
+    /** As {@link #recover}, but declares all brokers lost except one. */
+    void recoverAlone(int survivor, List<Integer> brokers, Runnable then) {
+        recover(brokers.stream().filter(id -> id != survivor).toList(), deadlineMs(), then);
+    }
+
+    /** Runs the listener at each verdict that counts as healthy. */
+    void onHealthy(Runnable listener) {
+        healthListener = listener;
+    }
+
+    private void recover(List<Integer> lostBrokers, long deadlineMs, Runnable then) {
         Consumer<Object> retry = outcome -> {
             failAfter(deadlineMs, "cluster recover did not complete", outcome);
-            process.schedule(pauseMs(), () -> recover(deadlineMs, then));
+            process.schedule(pauseMs(), () -> recover(lostBrokers, deadlineMs, then));
         };
         call(
                 MaintenanceServiceGrpc.getRecoverClusterMethod(),
-                RecoverClusterRequest.newBuilder().setExecute(true).build(),
+                RecoverClusterRequest.newBuilder()
+                        .setExecute(true)
+                        .addAllLostBrokers(lostBrokers)
+                        .build(),
                 response -> {
                     if (response.getComplete()) {
                         then.run();
@@ -82,7 +97,8 @@ final class VirtualAdmin extends RawClient {
                 .toList();
         context.history()
                 .event(new HistoryEvent.HealthChecked(response.getHealthy(), !diverged.isEmpty(), oracle.atRisk()));
-        if (response.getHealthy()) {
+        if (response.getHealthy() || reportsOnlyWrongClocks(response)) {
+            healthListener.run();
             waiters.removeAll(waiting);
             waiting.forEach(waiter -> waiter.then().run());
             endTurn();
@@ -96,6 +112,14 @@ final class VirtualAdmin extends RawClient {
                 response.getProblemsList().stream()
                         .map(ClusterProblem::getMessage)
                         .toList());
+    }
+
+    /** A clock that is never corrected must not keep the operator waiting. */
+    private boolean reportsOnlyWrongClocks(GetClusterResponse response) {
+        return response.getProblemsCount() > 0
+                && machines.stream().anyMatch(VirtualMachine::hasWrongClock)
+                && response.getProblemsList().stream()
+                        .allMatch(problem -> problem.getKind().startsWith("CLOCK"));
     }
 
     private void keepWaiting(List<Waiter> waiting, Object cause) {

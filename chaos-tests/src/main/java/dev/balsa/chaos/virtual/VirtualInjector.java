@@ -38,6 +38,9 @@ final class VirtualInjector {
 
     private static final long POLL_US = 50_000;
 
+    private static final long REBOOT_US = 300_000;
+
+    private final VirtualClientContext context;
     private final VirtualWorld world;
     private final VirtualNetwork network;
     private final VirtualHistory history;
@@ -48,18 +51,19 @@ final class VirtualInjector {
     private final VirtualSupervisor supervisor;
     private final VirtualOperator operator;
     private int activeFaults;
+    private int begunFaults;
     private boolean isFinished;
 
     VirtualInjector(
-            VirtualWorld world,
-            VirtualNetwork network,
+            VirtualClientContext context,
             VirtualHistory history,
             List<VirtualMachine> machines,
             LeaderWatcher watcher,
             VirtualWorkload workload,
             VirtualAdmin admin) {
-        this.world = world;
-        this.network = network;
+        this.context = context;
+        this.world = context.world();
+        this.network = context.network();
         this.history = history;
         this.machines = machines;
         this.watcher = watcher;
@@ -77,6 +81,11 @@ final class VirtualInjector {
             inject(planned, brokers).run();
             note(planned, FaultPhase.HEAL, brokers);
         }
+        for (PlannedFault planned : plan.underLoad()) {
+            if (planned.fault() instanceof Fault.WrongClock clock && clock.atBoot() && planned.atMs() == 0) {
+                brokers(planned.target()).forEach(broker -> machine(broker).setClockError(1_000L * clock.seconds()));
+            }
+        }
         supervisor.startAll();
     }
 
@@ -88,6 +97,11 @@ final class VirtualInjector {
     /** Whether the plan's time is over and every fault is healed. */
     boolean isFinished() {
         return isFinished;
+    }
+
+    /** Returns the number of faults that have begun under load. */
+    int begunFaults() {
+        return begunFaults;
     }
 
     /** Whether no fault is active. */
@@ -131,6 +145,7 @@ final class VirtualInjector {
                 planned.fault() instanceof Fault.Operator ? OperatorScript.of(planned, targets, machines.size()) : null;
         List<Integer> brokers = script == null ? targets : script.affectedBrokers();
         activeFaults++;
+        begunFaults++;
         note(planned, FaultPhase.BEGIN, brokers);
         Runnable healed = () -> {
             activeFaults--;
@@ -139,6 +154,10 @@ final class VirtualInjector {
         };
         if (script != null) {
             operator.execute(script.steps(), healed);
+            return;
+        }
+        if (planned.fault() instanceof Fault.StrayCopy) {
+            new StrayCopy(context, machines, machine(brokers.getFirst())).run(planned.durationMs(), healed);
             return;
         }
         Runnable undo = inject(planned, brokers);
@@ -229,7 +248,18 @@ final class VirtualInjector {
                 brokers.forEach(broker -> supervisor.crashDuringStartup(broker, step));
                 yield () -> {};
             }
-            case Fault.Operator _ -> throw new IllegalArgumentException("operator faults run as scripts");
+            case Fault.WrongClock clock -> setWrongClocks(brokers, clock);
+            case Fault.MetadataCut _ -> {
+                brokers.forEach(network::cutMetadata);
+                yield () -> brokers.forEach(network::healMetadata);
+            }
+            case Fault.ControllerCut _ -> {
+                int controller = known(watcher.controller());
+                int other = brokers.contains(controller) ? controller % machines.size() + 1 : controller;
+                yield cut(between(brokers, List.of(other), true, true));
+            }
+            case Fault.Operator _, Fault.StrayCopy _ ->
+                throw new IllegalArgumentException("operator faults run as scripts");
             case Fault.Restart _,
                     Fault.RollingRestart _,
                     Fault.Duplicate _,
@@ -245,6 +275,16 @@ final class VirtualInjector {
                 throw new InvariantViolation(
                         "plan", planned.fault().kind().text() + " is not possible in a simulated cluster");
         };
+    }
+
+    private Runnable setWrongClocks(List<Integer> brokers, Fault.WrongClock clock) {
+        for (int broker : brokers) {
+            if (clock.atBoot() && !machine(broker).hasWrongClock()) {
+                world.queue().in(REBOOT_US, stop(List.of(broker), VirtualMachine::kill));
+            }
+            machine(broker).setClockError(1_000L * clock.seconds());
+        }
+        return clock.isCorrected() ? () -> brokers.forEach(broker -> machine(broker).setClockError(0)) : () -> {};
     }
 
     private Runnable stop(List<Integer> brokers, Consumer<VirtualMachine> how) {

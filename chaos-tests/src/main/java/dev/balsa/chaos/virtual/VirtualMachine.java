@@ -26,6 +26,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -59,11 +60,18 @@ final class VirtualMachine {
     private final VirtualWorld world;
     private final VirtualNetwork network;
     private final int id;
+
+    /** Added to broker ids to get host numbers; not 0 on a machine that runs a copy. */
+    private final int firstHost;
+
     private final ExitListener exitListener;
     private final Randomness random;
     private CrashFs disk;
     private MemoryStateStore state = new MemoryStateStore();
     private long wallOffsetMs;
+    private long clockErrorMs;
+    private Consumer<MetadataImage> imageWatcher = _ -> {};
+    private long watchedVersion = -1;
     private int syncDelayMs;
     private int starts;
     private final int brokers;
@@ -71,7 +79,7 @@ final class VirtualMachine {
     private @Nullable Backup backup;
     private boolean mayBeRolledBack;
     private boolean changesMembership;
-    private Map<String, String> extraOptions = Map.of();
+    private final Map<String, String> extraOptions = new TreeMap<>();
     private int disruptions;
     private long operationsAtStart = -1;
     private long startupOperations;
@@ -85,17 +93,41 @@ final class VirtualMachine {
     private @Nullable String fatal;
 
     VirtualMachine(VirtualWorld world, VirtualNetwork network, int id, int brokers, ExitListener exitListener) {
+        this(world, network, id, 0, brokers, exitListener);
+    }
+
+    private VirtualMachine(
+            VirtualWorld world, VirtualNetwork network, int id, int firstHost, int brokers, ExitListener exitListener) {
+        this.firstHost = firstHost;
         this.brokers = brokers;
         this.world = world;
         this.network = network;
         this.id = id;
         this.exitListener = exitListener;
-        this.random = world.random("machine-" + id);
+        this.random = world.random("machine-" + host());
         this.disk = new CrashFs(random.nextLong());
     }
 
     int id() {
         return id;
+    }
+
+    private int host() {
+        return firstHost + id;
+    }
+
+    /** Returns a stopped machine with a crash-consistent copy of the disk, configured with no address of the cluster. */
+    VirtualMachine copy() {
+        VirtualMachine copy = new VirtualMachine(world, network, id, Hosts.FIRST_COPY, brokers, (_, _) -> {});
+        copy.disk = disk.afterPowerCut(random);
+        copy.state = state.crashed(Integer.MAX_VALUE);
+        copy.extraOptions.putAll(extraOptions);
+        return copy;
+    }
+
+    /** Reports the broker's metadata after each event that changed it. */
+    void watchImages(Consumer<MetadataImage> watcher) {
+        imageWatcher = watcher;
     }
 
     /** Sets the addresses for the following starts. */
@@ -110,7 +142,7 @@ final class VirtualMachine {
 
     /** Adds broker options for the following starts. */
     void addOptions(Map<String, String> options) {
-        extraOptions = options;
+        extraOptions.putAll(options);
     }
 
     /** Returns the broker's metadata; empty while there is no broker. */
@@ -181,18 +213,17 @@ final class VirtualMachine {
         isJournalDue = false;
         isJournalIdle = false;
         VirtualProcess[] made = new VirtualProcess[1];
-        made[0] = new VirtualProcess(world.queue(), id, event -> run(made[0], event));
+        made[0] = new VirtualProcess(world.queue(), host(), event -> run(made[0], event));
         process = made[0];
         made[0].in(0, () -> open(made[0]));
         scheduleBackgroundWork(made[0], BACKGROUND_INTERVAL_US);
     }
 
     private void open(VirtualProcess self) {
-        Randomness seeds = Randomness.stream(world.seed(), "broker-" + id + "-" + starts);
+        Randomness seeds = Randomness.stream(world.seed(), "broker-" + host() + "-" + starts);
         VirtualPlatform runsOn = new VirtualPlatform(world, network, self, this::openState, seeds);
         platform = runsOn;
-        InstantSource wallClock =
-                () -> Instant.ofEpochMilli(EPOCH_MS + world.queue().nowUs() / 1_000 + wallOffsetMs);
+        InstantSource wallClock = () -> Instant.ofEpochMilli(EPOCH_MS + world.nowMs() + wallOffsetMs + clockErrorMs);
         BrokerPorts ports = new BrokerPorts(
                 world::nowNanos,
                 wallClock,
@@ -209,8 +240,11 @@ final class VirtualMachine {
 
     private BrokerSettings settings() throws ConfigException {
         return BrokerSettings.of(new ConfigReader()
-                .overrides(mistake.options(id, brokers, Hosts::listener, Hosts::peerListener))
-                .overrides(extraOptions)
+                .overrides(mistake.options(
+                        id,
+                        brokers,
+                        broker -> Hosts.listener(firstHost + broker),
+                        broker -> Hosts.peerListener(firstHost + broker)))
                 .overrides(Map.of(
                         "node.id",
                         Integer.toString(id),
@@ -230,6 +264,7 @@ final class VirtualMachine {
                         "2",
                         "group.min.session.timeout.ms",
                         "1000"))
+                .overrides(extraOptions)
                 .read());
     }
 
@@ -248,6 +283,11 @@ final class VirtualMachine {
             if (!disk.isCut()) {
                 throw new InvariantViolation("no-exception", "broker " + id + ": " + e, e);
             }
+        }
+        MetadataImage image = image();
+        if (image.version() != watchedVersion) {
+            watchedVersion = image.version();
+            imageWatcher.accept(image);
         }
         if (disk.isCut()) {
             if (afterCrash != null && !isCutPending && random.chance(0.5)) {
@@ -348,7 +388,7 @@ final class VirtualMachine {
     void cutPower() {
         VirtualProcess self = process;
         if (self == null) {
-            network.onPowerLost(id);
+            network.onPowerLost(host());
             disk = disk.afterPowerCut(random);
             return;
         }
@@ -367,7 +407,7 @@ final class VirtualMachine {
         if (self == null) {
             return;
         }
-        network.onPowerLost(id);
+        network.onPowerLost(host());
         terminate(self);
         disk = disk.afterPowerCut(random);
         crashStateStore();
@@ -383,7 +423,7 @@ final class VirtualMachine {
             disk.powerOff();
             losePower();
         }
-        network.onPowerRestored(id);
+        network.onPowerRestored(host());
     }
 
     /** Kills the starting process, or cuts its power, at this disk operation from now. Runs {@code then} when the process has ended. */
@@ -464,6 +504,15 @@ final class VirtualMachine {
 
     void jumpWallClock(long ms) {
         wallOffsetMs += ms;
+    }
+
+    /** Sets the lasting error of the wall clock, to which jumps add. */
+    void setClockError(long ms) {
+        clockErrorMs = ms;
+    }
+
+    boolean hasWrongClock() {
+        return clockErrorMs != 0;
     }
 
     /** Sets the extra latency of each fsync. */

@@ -28,6 +28,7 @@ final class VirtualNetwork {
 
     private final Map<String, VirtualServer> listeners = new HashMap<>();
     private final Set<Integer> withoutPower = new LinkedHashSet<>();
+    private final List<Integer> cutFromMetadata = new ArrayList<>();
     private final Set<VirtualConnection> connections = new LinkedHashSet<>();
 
     private final ObjIntConsumer<String> observer;
@@ -117,6 +118,19 @@ final class VirtualNetwork {
     void heal(int from, int to) {
         link(from, to).heal();
         scheduleRetransmission();
+    }
+
+    /** Drops the metadata log's Raft messages from and to a machine until {@link #healMetadata}. */
+    void cutMetadata(int host) {
+        cutFromMetadata.add(host);
+    }
+
+    void healMetadata(int host) {
+        cutFromMetadata.remove(Integer.valueOf(host));
+    }
+
+    boolean isCutFromMetadata(int host) {
+        return cutFromMetadata.contains(host);
     }
 
     /** Retransmits stalled messages after a random delay. */

@@ -1,7 +1,11 @@
 package dev.balsa.chaos.virtual;
 
+import dev.balsa.chaos.plan.Feature;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.workload.LoadKind;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param operatorFaults number of operator faults; if positive, brokers also crash during bootstrap
  * @param load the workload: {@code RAW}, {@code TRANSACTIONS}, {@code COMPACTION} or {@code IDLE}
  * @param membership whether brokers are drained, decommissioned and added again, controllers change and replicas move
+ * @param swarm whether each seed draws its own {@link Feature}s, in place of the three options above
  * @param plan the fault plan, or null to generate it from the seed
  * @param lines receives every event as text; may be null
  */
@@ -22,13 +27,17 @@ public record VirtualOptions(
         int operatorFaults,
         LoadKind load,
         boolean membership,
+        boolean swarm,
         @Nullable Plan plan,
         @Nullable Consumer<String> lines) {
-    public static final VirtualOptions DEFAULT = new VirtualOptions(0, 25_000, 0, LoadKind.RAW, false, null, null);
+    public static final VirtualOptions DEFAULT =
+            new VirtualOptions(0, 25_000, 0, LoadKind.RAW, false, false, null, null);
+
+    public static final VirtualOptions SWARM = new VirtualOptions(0, 15_000, 0, LoadKind.RAW, false, true, null, null);
 
     /** The plan is shorter, because its clock stops during most operator faults. */
     public static final VirtualOptions OPERATOR_FAULTS =
-            new VirtualOptions(0, 6_000, 3, LoadKind.RAW, false, null, null);
+            new VirtualOptions(0, 6_000, 3, LoadKind.RAW, false, false, null, null);
 
     public VirtualOptions {
         if (brokers != 0 && (brokers < 3 || brokers > 9)) {
@@ -40,37 +49,58 @@ public record VirtualOptions(
     }
 
     public VirtualOptions withBrokers(int count) {
-        return new VirtualOptions(count, faultsMs, operatorFaults, load, membership, plan, lines);
+        return new VirtualOptions(count, faultsMs, operatorFaults, load, membership, swarm, plan, lines);
     }
 
     public VirtualOptions withFaultsMs(long lengthMs) {
-        return new VirtualOptions(brokers, lengthMs, operatorFaults, load, membership, plan, lines);
+        return new VirtualOptions(brokers, lengthMs, operatorFaults, load, membership, swarm, plan, lines);
     }
 
-    public boolean transactions() {
-        return load == LoadKind.TRANSACTIONS;
+    /** Returns the features of a seed; without {@code swarm}, only those that the other options name. */
+    public Set<Feature> features(long seed) {
+        if (swarm) {
+            return Feature.draw(seed);
+        }
+        Set<Feature> features = EnumSet.noneOf(Feature.class);
+        switch (load) {
+            case TRANSACTIONS -> features.add(Feature.TRANSACTIONS);
+            case COMPACTION -> features.add(Feature.COMPACTION);
+            case IDLE -> features.add(Feature.IDLE);
+            default -> features.addAll(List.of(Feature.PRODUCE, Feature.GROUPS, Feature.TOPIC_CHURN));
+        }
+        if (membership) {
+            features.add(Feature.MEMBERSHIP);
+        }
+        if (operatorFaults > 0) {
+            features.add(Feature.OPERATOR_FAULTS);
+        } else if (load != LoadKind.TRANSACTIONS) {
+            // Not with operator faults, since a rollback without a witness may repeat generations.
+            features.add(Feature.CLASSIC_GROUPS);
+        }
+        return features;
     }
 
     public VirtualOptions withLoad(LoadKind kind) {
-        return new VirtualOptions(brokers, faultsMs, operatorFaults, kind, membership, plan, lines);
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, kind, membership, swarm, plan, lines);
     }
 
     public VirtualOptions withMembership(boolean enabled) {
-        return new VirtualOptions(brokers, faultsMs, operatorFaults, load, enabled, plan, lines);
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, load, enabled, swarm, plan, lines);
     }
 
     public VirtualOptions withPlan(Plan other) {
-        return new VirtualOptions(brokers, faultsMs, operatorFaults, load, membership, other, lines);
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, load, membership, swarm, other, lines);
     }
 
     public VirtualOptions withLines(Consumer<String> sink) {
-        return new VirtualOptions(brokers, faultsMs, operatorFaults, load, membership, plan, sink);
+        return new VirtualOptions(brokers, faultsMs, operatorFaults, load, membership, swarm, plan, sink);
     }
 
     /** Returns the command that runs one seed with these options. */
     public String replayCommand(long seed) {
         return "balsa simulate --cluster" + (operatorFaults > 0 ? " --operator-faults" : "")
-                + (load == LoadKind.RAW ? "" : " --load " + load.text()) + (membership ? " --membership" : "")
+                + (swarm || (load == LoadKind.RAW && (operatorFaults > 0 || membership)) ? "" : " --load " + load.text())
+                + (membership ? " --membership" : "")
                 + " --replay "
                 + seed
                 + (brokers > 0 ? " --nodes " + brokers : "");

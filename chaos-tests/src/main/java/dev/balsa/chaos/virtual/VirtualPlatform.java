@@ -103,7 +103,15 @@ final class VirtualPlatform implements BrokerPlatform {
 
     @Override
     public MultiRaftHost host(HostSettings settings, HostPorts ports, BrokerNetwork brokerNetwork) {
-        MultiRaftHost made = MultiRaftHost.stepped(settings.withLoops(1), ports);
+        HostPorts filtered = new HostPorts(
+                ports.store(),
+                new MetadataFilter(ports.transport(), network, process.host()),
+                ports.clock(),
+                ports.random(),
+                ports.blockingIo(),
+                ports.failures(),
+                ports.throttle());
+        MultiRaftHost made = MultiRaftHost.stepped(settings.withLoops(1), filtered);
         loops = made;
         return made;
     }

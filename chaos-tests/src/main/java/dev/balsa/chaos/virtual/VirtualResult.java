@@ -2,8 +2,10 @@ package dev.balsa.chaos.virtual;
 
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.history.History;
+import dev.balsa.chaos.plan.Feature;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 public record VirtualResult(
         long seed,
         int brokers,
+        Set<Feature> features,
         long events,
         long simulatedMs,
         long traceHash,
@@ -57,9 +60,10 @@ public record VirtualResult(
         }
         return String.format(
                 Locale.ROOT,
-                "seed %d: %d brokers, %.1f s simulated, %d events, %shash %016x, %s",
+                "seed %d: %d brokers, [%s], %.1f s simulated, %d events, %shash %016x, %s",
                 seed,
                 brokers,
+                features.stream().map(Feature::text).collect(Collectors.joining(" ")),
                 simulatedMs / 1e3,
                 events,
                 statistics,

@@ -8,11 +8,13 @@ import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryEvent.Phase;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.Feature;
 import dev.balsa.chaos.plan.OperatorPlan;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
+import dev.balsa.chaos.plan.SwarmPlan;
 import dev.balsa.chaos.workload.CompactionLoad;
 import dev.balsa.chaos.workload.FinalCommittedReader;
 import dev.balsa.chaos.workload.FinalKeyReader;
@@ -27,9 +29,11 @@ import dev.balsa.simulation.engine.Trace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -45,6 +49,7 @@ public final class VirtualRun {
     private static final String GROUP = "readers";
     private static final int PARTITIONS = 2;
     private static final int IDLE_PARTITIONS = 12;
+    private static final int SWARM_IDLE_PARTITIONS = 6;
     private static final long MIN_IDLE_OPERATIONS = 100;
     private static final int REPLICAS = 3;
     private static final long MAX_EVENTS = 20_000_000;
@@ -71,8 +76,13 @@ public final class VirtualRun {
     private static final long PERIOD_MS = 8_000;
 
     private final long seed;
+    private final Set<Feature> features;
+    private final boolean isSwarm;
     private final boolean hasTransactions;
+
+    /** Whether the main topic is the idle one. */
     private final boolean isIdle;
+
     private final EventQueue queue = new EventQueue(MAX_EVENTS);
     private final Trace trace;
     private final VirtualWorld world;
@@ -89,19 +99,23 @@ public final class VirtualRun {
     private final VirtualInjector injector;
     private final @Nullable VirtualMembership membership;
     private final @Nullable CompactionLoad compaction;
+    private final @Nullable RetentionLoad retention;
+    private final ServiceOracle services;
     private final ClassicGroupOracle classicOracle = new ClassicGroupOracle();
     private final List<ClassicGroupClient> classicMembers = new ArrayList<>();
 
     private VirtualRun(long seed, VirtualOptions options) {
         this.seed = seed;
-        this.hasTransactions = options.transactions();
+        this.features = options.features(seed);
+        this.isSwarm = options.swarm();
+        this.hasTransactions = features.contains(Feature.TRANSACTIONS);
         this.isIdle = options.load() == LoadKind.IDLE;
         trace = new Trace(queue, options.lines());
         world = VirtualWorld.of(seed, queue, trace);
         network = new VirtualNetwork(world);
         int brokers = options.brokers() > 0
                 ? options.brokers()
-                : (world.random("size").chance(0.8) && !options.membership() ? 3 : 5);
+                : (world.random("size").chance(0.8) && !features.contains(Feature.MEMBERSHIP) ? 3 : 5);
         plan = plan(seed, options);
         history = new VirtualHistory(world, header(brokers, options));
         for (int id = 1; id <= brokers; id++) {
@@ -114,18 +128,22 @@ public final class VirtualRun {
                 machines.stream().map(VirtualMachine::id).toList(),
                 options.operatorFaults() > 0 || options.membership() ? OPERATOR_SLOWDOWN : 1);
         workload = new VirtualWorkload(context);
-        compaction = options.load() == LoadKind.COMPACTION ? new CompactionLoad(context.workload()) : null;
-        if (compaction != null) {
+        compaction = features.contains(Feature.COMPACTION) ? new CompactionLoad(context.workload()) : null;
+        retention = hasRetention(features) ? new RetentionLoad(context, machines, features) : null;
+        if (isSwarm && world.random("balance").chance(0.5)) {
+            machines.forEach(machine -> machine.addOptions(Map.of("leader.rebalance.delay.ms", "2000")));
+        }
+        if (compaction != null || retention != null) {
             machines.forEach(machine -> machine.addOptions(CompactionLoad.BROKER_OPTIONS));
         }
         adminProcess = context.newProcess();
         admin = new VirtualAdmin(adminProcess, context.workload(), machines);
         watcherProcess = context.newProcess();
-        watcher = new LeaderWatcher(watcherProcess, context.workload(), transactionalIds(options));
-        injector = new VirtualInjector(world, network, history, machines, watcher, workload, admin);
-        membership = options.membership() ? new VirtualMembership(context, machines) : null;
-        // A rollback without a witness may repeat generations.
-        if (!hasTransactions && options.operatorFaults() == 0) {
+        watcher = new LeaderWatcher(watcherProcess, context.workload(), transactionalIds(features));
+        injector = new VirtualInjector(context, history, machines, watcher, workload, admin);
+        services = new ServiceOracle(context, injector);
+        membership = features.contains(Feature.MEMBERSHIP) ? new VirtualMembership(context, machines) : null;
+        if (features.contains(Feature.CLASSIC_GROUPS)) {
             for (String instanceId : List.of("", "", "static")) {
                 classicMembers.add(
                         new ClassicGroupClient(context, machines, classicOracle, classicMembers.size(), instanceId));
@@ -143,28 +161,43 @@ public final class VirtualRun {
         if (given != null) {
             return given;
         }
+        Set<Feature> features = options.features(seed);
+        Set<FaultKind> kinds = EnumSet.copyOf(VirtualInjector.KINDS);
+        if (options.swarm() && !features.contains(Feature.CLOCK_JUMPS)) {
+            kinds.remove(FaultKind.CLOCK_JUMP);
+        }
+        List<String> partitions = new ArrayList<>();
+        IntStream.range(0, PARTITIONS).forEach(number -> partitions.add(TOPIC + "-" + number));
+        if (hasRetention(features)) {
+            RetentionLoad.TOPICS.forEach(topic -> partitions.add(topic + "-0"));
+        }
         // A membership change needs a few seconds with a controller.
         int stretch = options.membership() ? 3 : 1;
         PlanOptions ordinary = new PlanOptions(
                 stretch * options.faultsMs(),
                 GAP_MIN_MS,
-                stretch * GAP_MAX_MS,
+                (options.swarm() ? 2 : stretch) * GAP_MAX_MS,
                 PERIOD_MS,
                 0,
                 0,
-                VirtualInjector.KINDS,
-                IntStream.range(0, PARTITIONS)
-                        .mapToObj(number -> TOPIC + "-" + number)
-                        .toList(),
-                options.load() == LoadKind.RAW ? List.of(GROUP) : List.of(),
-                transactionalIds(options));
+                kinds,
+                partitions,
+                features.contains(Feature.GROUPS) ? List.of(GROUP) : List.of(),
+                transactionalIds(features));
+        if (options.swarm()) {
+            return SwarmPlan.generate(seed, ordinary, features);
+        }
         return options.operatorFaults() > 0
                 ? OperatorPlan.generate(seed, ordinary, options.operatorFaults())
                 : PlanGenerator.generate(seed, ordinary);
     }
 
-    private static List<String> transactionalIds(VirtualOptions options) {
-        return options.transactions() ? new TransactionLoad(GROUP).rawIds() : List.of();
+    private static boolean hasRetention(Set<Feature> features) {
+        return features.stream().anyMatch(Feature::deletesRecords);
+    }
+
+    private static List<String> transactionalIds(Set<Feature> features) {
+        return features.contains(Feature.TRANSACTIONS) ? new TransactionLoad(GROUP).rawIds() : List.of();
     }
 
     private HistoryHeader header(int brokers, VirtualOptions options) {
@@ -181,7 +214,7 @@ public final class VirtualRun {
     }
 
     private static HistoryHeader.MinimumActivity minimumActivity(VirtualOptions options) {
-        if (options.load() == LoadKind.IDLE || options.load() == LoadKind.COMPACTION) {
+        if (options.swarm() || options.load() == LoadKind.IDLE || options.load() == LoadKind.COMPACTION) {
             return new HistoryHeader.MinimumActivity(MIN_IDLE_OPERATIONS, 1);
         }
         return options.operatorFaults() > 0 || options.membership()
@@ -228,6 +261,7 @@ public final class VirtualRun {
         return new VirtualResult(
                 seed,
                 machines.size(),
+                features,
                 queue.events(),
                 queue.nowUs() / 1_000,
                 trace.hash(),
@@ -237,23 +271,57 @@ public final class VirtualRun {
                 trace.tail());
     }
 
-    /** Starts the brokers on empty disks and creates the topic. */
+    /** Starts the brokers on empty disks and creates the topics. */
     private void formCluster() {
         injector.bootstrap(plan);
-        VirtualClientProcess process = context.newProcess();
-        TopicCreator creator = new TopicCreator(process, context.workload(), REPLICAS);
-        process.start(creator, () -> CREATE_PAUSE_MS);
-        await("the topic is created", SETUP_MS, creator::isCreated);
-        process.stop();
+        checkedTopics().forEach(topic -> create(topic, Map.of()));
+        if (isSwarm) {
+            create(context.workload().withTopic(ServiceProbe.TOPIC, 1), Map.of());
+            admin.onHealthy(services::onHealthy);
+        }
+        if (retention != null) {
+            retentionTopics().forEach(topic -> create(topic, retention.initialConfigs(topic.topic())));
+        }
         await("the crashes during bootstrap are over", SETUP_MS, injector::isIdle);
         adminProcess.start(admin, admin::pauseMs);
         awaitHealthy();
     }
 
+    private void create(WorkloadContext topic, Map<String, String> configs) {
+        VirtualClientProcess process = context.newProcess();
+        TopicCreator creator = new TopicCreator(process, topic, REPLICAS, configs);
+        process.start(creator, () -> CREATE_PAUSE_MS);
+        await("the topic is created", SETUP_MS, creator::isCreated);
+        process.stop();
+    }
+
+    /** Returns the topics whose records the history lists. */
+    private List<WorkloadContext> checkedTopics() {
+        return isSwarm && features.contains(Feature.IDLE)
+                ? List.of(context.workload(), idleTopic())
+                : List.of(context.workload());
+    }
+
+    private WorkloadContext idleTopic() {
+        return context.workload().withTopic(TOPIC + "-idle", SWARM_IDLE_PARTITIONS);
+    }
+
+    private List<WorkloadContext> retentionTopics() {
+        return retention == null
+                ? List.of()
+                : RetentionLoad.TOPICS.stream()
+                        .map(name -> context.workload().withTopic(name, 1))
+                        .toList();
+    }
+
     private void runPhases() {
         phase(Phase.QUIET);
-        watcherProcess.start(watcher, () -> WATCH_PAUSE_MS * Math.ceilDiv(context.slowdown(), 2));
-        if (hasTransactions) {
+        watcherProcess.start(watcher, () -> WATCH_PAUSE_MS * (isSwarm ? 4 : Math.ceilDiv(context.slowdown(), 2)));
+        if (isSwarm) {
+            List<WorkloadContext> moved = new ArrayList<>(retentionTopics());
+            moved.add(context.workload());
+            workload.startSwarm(features, compaction, idleTopic(), moved);
+        } else if (hasTransactions) {
             workload.startTransactions();
         } else if (compaction != null) {
             workload.startCompaction(compaction);
@@ -266,6 +334,9 @@ public final class VirtualRun {
         }
         if (membership != null) {
             membership.start();
+        }
+        if (retention != null) {
+            retention.start();
         }
         classicMembers.forEach(ClassicGroupClient::start);
         advance(QUIET_MS);
@@ -289,7 +360,13 @@ public final class VirtualRun {
                 "the classic group is stable",
                 SETTLE_MS,
                 () -> classicMembers.stream().allMatch(ClassicGroupClient::isStable));
+        if (isSwarm) {
+            await("the healthy cluster has served a probe", SETTLE_MS, services::isSatisfied);
+        }
         classicMembers.forEach(ClassicGroupClient::stop);
+        if (retention != null) {
+            retention.stop();
+        }
         adminProcess.stop();
         watcherProcess.stop();
         workload.stop();
@@ -299,7 +376,10 @@ public final class VirtualRun {
         }
         phase(Phase.FINAL_READ);
         List<FinalReader> readers = new ArrayList<>();
-        for (TopicPartition partition : context.workload().partitions()) {
+        long finalReadMs = world.nowMs();
+        for (TopicPartition partition : checkedTopics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .toList()) {
             VirtualClientProcess process = context.newProcess();
             FinalReader reader = new FinalReader(process, context.workload(), partition);
             // Joins no workload, since its operation count depends only on how much was written.
@@ -310,9 +390,14 @@ public final class VirtualRun {
                 "the final read is complete",
                 FINAL_READ_MS,
                 () -> readers.stream().allMatch(FinalReader::isDrained));
-        if (hasTransactions) {
+        if (retention != null) {
+            await("the expiring topics are read", FINAL_READ_MS, () -> retention.isScannedSince(finalReadMs));
+            retention.expireEverything();
+            await("every record of the expiring topics has expired", SETTLE_MS, retention::hasEverythingExpired);
+        }
+        for (WorkloadContext topic : hasTransactions ? checkedTopics() : List.<WorkloadContext>of()) {
             VirtualClientProcess process = context.newProcess();
-            FinalCommittedReader reader = new FinalCommittedReader(process, context.workload());
+            FinalCommittedReader reader = new FinalCommittedReader(process, topic);
             process.start(reader, () -> 1);
             await("the final read with read_committed is complete", FINAL_READ_MS, reader::isDone);
         }

@@ -2,6 +2,7 @@ package dev.balsa.chaos.virtual;
 
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.plan.Feature;
 import dev.balsa.chaos.workload.AccessChurn;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.CommittedReader;
@@ -14,12 +15,15 @@ import dev.balsa.chaos.workload.RawReader;
 import dev.balsa.chaos.workload.RawSender;
 import dev.balsa.chaos.workload.ReplicaMover;
 import dev.balsa.chaos.workload.StormSender;
+import dev.balsa.chaos.workload.StreamSender;
 import dev.balsa.chaos.workload.TopicChurn;
 import dev.balsa.chaos.workload.TransactionLoad;
 import dev.balsa.chaos.workload.WorkloadContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The clients of a simulated run. A crashed client is replaced by another of the same kind. */
 final class VirtualWorkload {
@@ -103,6 +107,70 @@ final class VirtualWorkload {
         add(1, "read-keys", slow, load::scanner);
         load.movers().forEach(factory -> add(1, "moves", new Pace(1, 2_000, 1), factory));
         add(1, "raw-acks-all", steady, process -> new RawSender(process, shared, AckLevel.ALL));
+        clients.forEach(this::start);
+    }
+
+    /**
+     * Starts the clients of the drawn features, at a pace that keeps a seed cheap.
+     *
+     * @param idle the topic for {@link Feature#IDLE}
+     * @param moved the topics for {@link Feature#MOVES}
+     */
+    void startSwarm(
+            Set<Feature> features,
+            @Nullable CompactionLoad compaction,
+            WorkloadContext idle,
+            List<WorkloadContext> moved) {
+        WorkloadContext shared = context.workload();
+        Pace steady = new Pace(1, 300, 1);
+        Pace slow = new Pace(1, 500, 1);
+        add(1, "raw-acks-all", steady, process -> new RawSender(process, shared, AckLevel.ALL));
+        add(1, "raw-read", steady, process -> new RawReader(process, shared, shared.partitions()));
+        for (Feature feature : features) {
+            switch (feature) {
+                case PRODUCE -> {
+                    for (AckLevel acks : List.of(AckLevel.LEADER, AckLevel.NONE)) {
+                        add(1, "raw-acks-" + acks.text(), steady, process -> new RawSender(process, shared, acks));
+                    }
+                    add(shared.partitions().size(), "storm", slow, process -> new StormSender(process, shared));
+                    add(1, "ends", steady, process -> new EndOffsetPoller(process, shared));
+                }
+                case STREAMS -> {
+                    add(1, "streams", slow, process -> new StreamSender(process, shared, true));
+                    add(1, "streams", slow, process -> new StreamSender(process, shared, false));
+                }
+                case GROUPS -> {
+                    add(1, "raw-commit", steady, process -> new RawCommitter(process, shared));
+                    add(
+                            MEMBERS,
+                            "raw-group",
+                            new Pace(1, 200, 1),
+                            process -> new RawMember(process, shared, shared.group(), SESSION_MS));
+                }
+                case TRANSACTIONS -> {
+                    new TransactionLoad(shared.group())
+                            .producers(shared)
+                            .forEach(factory -> add(1, "transactions", slow, factory));
+                    add(1, "read-committed", steady, process -> new CommittedReader(process, shared));
+                }
+                case IDLE ->
+                    add(1, "idle-sender", new Pace(200, 600, 1), process -> RawSender.forIdlePartitions(process, idle));
+                case TOPIC_CHURN -> add(1, "churn", slow, process -> new TopicChurn(process, shared));
+                case ACCESS_CHURN -> add(1, "churn", slow, process -> new AccessChurn(process, shared));
+                case MOVES -> {
+                    Pace rare = new Pace(1, 1_000 * moved.size(), 1);
+                    moved.forEach(topic -> add(1, "moves", rare, process -> new ReplicaMover(process, topic)));
+                }
+                default -> {}
+            }
+        }
+        if (compaction != null) {
+            compaction.writers().forEach(factory -> add(1, "write-keys", slow, factory));
+            add(1, "read-keys", slow, compaction::scanner);
+            if (features.contains(Feature.MOVES)) {
+                compaction.movers().forEach(factory -> add(1, "moves", new Pace(1, 3_000, 1), factory));
+            }
+        }
         clients.forEach(this::start);
     }
 

@@ -21,6 +21,10 @@ record VirtualWorld(long seed, EventQueue queue, Trace trace, Deadline.Ticker ti
         });
     }
 
+    long nowMs() {
+        return TimeUnit.MICROSECONDS.toMillis(queue.nowUs());
+    }
+
     long nowNanos() {
         return TimeUnit.MICROSECONDS.toNanos(queue.nowUs());
     }

@@ -41,6 +41,11 @@ public record WorkloadContext(
         return new WorkloadContext(history, others.getFirst().topic(), others, group, processes, values);
     }
 
+    /** Returns the context of another topic of the same run. */
+    public WorkloadContext withTopic(String name, int partitionCount) {
+        return withPartitions(of(history, name, partitionCount, group).partitions());
+    }
+
     /** Returns a context for records that the history does not list, whose values may therefore repeat others. */
     WorkloadContext withOwnValues() {
         return new WorkloadContext(history, topic, partitions, group, processes, new AtomicLong(1));

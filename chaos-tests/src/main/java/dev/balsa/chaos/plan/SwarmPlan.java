@@ -1,0 +1,98 @@
+package dev.balsa.chaos.plan;
+
+import dev.balsa.simulation.engine.Randomness;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** Generates plans in which the faults of the drawn {@link Feature}s overlap a background of ordinary faults. */
+public final class SwarmPlan {
+    private static final int YEAR_SECONDS = 365 * 24 * 3_600;
+    private static final List<FaultKind> SINGLE_BROKER_MISTAKES = OperatorScript.KINDS.stream()
+            .filter(kind -> kind != FaultKind.WIPE_TWO_DISKS && kind != FaultKind.RESTORE_WITHOUT_WITNESS)
+            .toList();
+
+    private final Randomness random;
+    private final PlanGenerator generator;
+    private final long durationMs;
+    private final List<PlannedFault> faults;
+
+    private SwarmPlan(long seed, PlanOptions background) {
+        this.random = Randomness.stream(seed, "swarm-plan");
+        this.generator = new PlanGenerator(random.nextLong(), background);
+        this.durationMs = background.durationMs();
+        this.faults = new ArrayList<>(PlanGenerator.generate(seed, background).faults());
+    }
+
+    /** @param background the ordinary faults, and the plan's duration */
+    public static Plan generate(long seed, PlanOptions background, Set<Feature> features) {
+        SwarmPlan plan = new SwarmPlan(seed, background);
+        features.forEach(feature -> plan.addFaultsOf(feature, features));
+        return new Plan(seed, background.durationMs(), plan.faults);
+    }
+
+    private void addFaultsOf(Feature feature, Set<Feature> all) {
+        switch (feature) {
+            case WRONG_CLOCKS -> addWrongClocks(all.contains(Feature.MEMBERSHIP));
+            case METADATA_CUTS ->
+                addInTurn(
+                        3_000, 9_000, () -> random.chance(0.6) ? new Fault.MetadataCut() : new Fault.ControllerCut());
+            case DELAYS ->
+                addInTurn(1_000, 4_000, () -> new Fault.Delay(random.between(200, 1_500), random.between(0, 500)));
+            case OPERATOR_FAULTS -> {
+                addDrawn(0, FaultKind.BOOTSTRAP_CRASH);
+                for (int left = random.between(1, 2); left > 0; left--) {
+                    addDrawn(anyTimeMs(), random.pick(SINGLE_BROKER_MISTAKES));
+                }
+            }
+            case FORCED_RECOVERY -> addDrawn(anyTimeMs(), FaultKind.WIPE_TWO_DISKS);
+            // Some properties cannot be checked after an undetectable rollback, so it comes late.
+            case UNWITNESSED_ROLLBACK -> addDrawn(durationMs * 9 / 10, FaultKind.RESTORE_WITHOUT_WITNESS);
+            case STRAY_COPY -> add(anyTimeMs(), random.between(2_000, 5_000), new Fault.StrayCopy(), generator.single());
+            default -> {}
+        }
+    }
+
+    /**
+     * The faults do not overlap, so a majority of the clocks is always right.
+     *
+     * @param controllersChange whether a minority of the brokers may be a majority of the controllers
+     */
+    private void addWrongClocks(boolean controllersChange) {
+        long atMs = random.chance(0.25) ? 0 : random.between(0, durationMs / 3);
+        while (atMs < durationMs) {
+            long lengthMs = Math.min(random.between(1_000, 8_000), durationMs - atMs);
+            // Log-uniform, so that seconds are as likely as months.
+            int seconds = (int) StrictMath.pow(YEAR_SECONDS, random.nextDouble());
+            boolean isCorrected = random.chance(0.75);
+            Fault fault = new Fault.WrongClock(
+                    random.chance(0.6) ? seconds : -seconds, atMs == 0 || random.chance(0.5), isCorrected);
+            Target target = !controllersChange && random.chance(0.3)
+                    ? new Target.Minority(random.between(0, 99))
+                    : atMs == 0 ? new Target.One(random.between(0, 99)) : generator.single();
+            add(atMs, lengthMs, fault, target);
+            atMs = isCorrected ? atMs + lengthMs + random.between(100, 4_000) : durationMs;
+        }
+    }
+
+    private void addInTurn(long minMs, long maxMs, Supplier<Fault> fault) {
+        for (long atMs = random.between(0, durationMs / 3); atMs + minMs < durationMs; ) {
+            long lengthMs = Math.min(random.between(minMs, maxMs), durationMs - atMs);
+            add(atMs, lengthMs, fault.get(), generator.single());
+            atMs += lengthMs + random.between(500, 5_000);
+        }
+    }
+
+    private long anyTimeMs() {
+        return random.between(0, durationMs * 4 / 5);
+    }
+
+    private void add(long atMs, long lengthMs, Fault fault, Target target) {
+        faults.add(new PlannedFault(faults.size() + 1, atMs, lengthMs, fault, target));
+    }
+
+    private void addDrawn(long atMs, FaultKind kind) {
+        faults.add(generator.draw(faults.size() + 1, atMs, kind));
+    }
+}
