@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -54,6 +55,13 @@ public final class BrokerLogging {
         String auditFile = environment.getOrDefault(AUDIT_FILE_VARIABLE, "");
         if (!auditFile.isEmpty() && LoggerFactory.getLogger(AuditLog.LOGGER) instanceof Logger audit) {
             moveAuditLog(audit, Path.of(auditFile));
+        }
+    }
+
+    /** Turns the audit log off, for a process whose brokers are all simulated. */
+    public static void disableAuditLog() {
+        if (LoggerFactory.getLogger(AuditLog.LOGGER) instanceof Logger audit) {
+            audit.setLevel(Level.OFF);
         }
     }
 

@@ -61,6 +61,7 @@ final class ClusterSimulator {
         // command's log level before the first logger is created.
         System.setProperty(LOG_LEVEL, Objects.requireNonNullElse(System.getenv(LOG_LEVEL), "off"));
         BrokerLogging.install();
+        BrokerLogging.disableAuditLog();
         VirtualOptions options = options(request).withBrokers(request.nodes());
         return request.isReplay() ? replay(request, options, terminal) : runSeeds(request, options, terminal);
     }

@@ -63,7 +63,7 @@ final class RetentionLoad {
 
             VirtualClientProcess reader = context.newProcess();
             RetentionScanner scanner = new RetentionScanner(reader, context.workload(), topic.oracle());
-            reader.start(scanner, () -> isFinishing ? 300 : reader.random().between(300, 2_000));
+            reader.start(scanner, () -> isFinishing ? 300 : reader.random().between(300, 1_500));
             scanners.add(scanner);
 
             if (features.contains(Feature.OPTION_CHANGES)) {

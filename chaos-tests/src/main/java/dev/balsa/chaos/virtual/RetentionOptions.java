@@ -17,23 +17,25 @@ import java.util.TreeMap;
 record RetentionOptions(
         int version, boolean deletes, boolean compacts, long retentionMs, long retentionBytes, long compactionLagMs) {
     private static final long HOUR_MS = 3_600_000;
+    private static final long WEEK_MS = 7 * 24 * HOUR_MS;
 
     /** Carries the version into the brokers' metadata. It has no effect, since the workload writes no tombstones. */
     private static final String VERSION_OPTION = "delete.retention.ms";
 
-    /** Draws options that use only these features. About half of them let nothing expire during a run. */
+    /** Draws options that use only these features, and that mostly alternate between deleting records and keeping them. */
     static RetentionOptions draw(int version, Set<Feature> features, Randomness random) {
-        boolean isStrict = random.chance(0.5);
-        boolean compacts = features.contains(Feature.OPTION_CHANGES) && random.chance(0.4);
-        long retentionMs = isStrict && features.contains(Feature.TIME_RETENTION) && random.chance(0.7)
-                ? random.between(500, 6_000)
-                : random.pick(List.of(-1L, 60_000L, HOUR_MS, 7 * 24 * HOUR_MS));
-        long retentionBytes = isStrict && features.contains(Feature.SIZE_RETENTION) && random.chance(0.7)
-                ? random.between(0, 12 << 10)
-                : -1;
-        long lagMs = isStrict ? random.pick(List.of(0L, 0L, 4_000L)) : HOUR_MS;
+        boolean changes = features.contains(Feature.OPTION_CHANGES);
+        boolean isStrict = random.chance(!changes ? 0.5 : version % 2 == 0 ? 0.8 : 0.1);
+        boolean limitsTime = isStrict && features.contains(Feature.TIME_RETENTION) && random.chance(0.7);
+        boolean limitsSize = isStrict && features.contains(Feature.SIZE_RETENTION) && random.chance(0.7);
+        boolean compacts = changes && (random.chance(0.3) || (isStrict && !limitsTime && !limitsSize));
         return new RetentionOptions(
-                version, !compacts || random.chance(0.5), compacts, retentionMs, retentionBytes, lagMs);
+                version,
+                !compacts || random.chance(0.5),
+                compacts,
+                limitsTime ? random.between(500, 6_000) : random.pick(List.of(-1L, 60_000L, HOUR_MS, WEEK_MS)),
+                limitsSize ? random.between(0, 8 << 10) : -1,
+                isStrict ? random.pick(List.of(0L, 0L, 4_000L)) : HOUR_MS);
     }
 
     static RetentionOptions expiringEverything(int version) {

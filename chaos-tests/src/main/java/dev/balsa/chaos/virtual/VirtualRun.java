@@ -393,7 +393,7 @@ public final class VirtualRun {
         if (retention != null) {
             await("the expiring topics are read", FINAL_READ_MS, () -> retention.isScannedSince(finalReadMs));
             retention.expireEverything();
-            await("every record of the expiring topics has expired", SETTLE_MS, retention::hasEverythingExpired);
+            await("expiry", "every record of the expiring topics has expired", SETTLE_MS, retention::hasEverythingExpired);
         }
         for (WorkloadContext topic : hasTransactions ? checkedTopics() : List.<WorkloadContext>of()) {
             VirtualClientProcess process = context.newProcess();
@@ -472,10 +472,14 @@ public final class VirtualRun {
     }
 
     private void await(String what, long limitMs, BooleanSupplier condition) {
+        await("liveness", what, limitMs, condition);
+    }
+
+    private void await(String invariant, String what, long limitMs, BooleanSupplier condition) {
         long untilUs = queue.nowUs() + us(limitMs);
         while (!condition.getAsBoolean()) {
             if (queue.nowUs() >= untilUs) {
-                throw new InvariantViolation("liveness", "Timed out after " + limitMs + " ms waiting until " + what);
+                throw new InvariantViolation(invariant, "Timed out after " + limitMs + " ms waiting until " + what);
             }
             advance(STEP_MS);
         }

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param simulatedFaults plan lines with which the whole-cluster simulator detects it; empty if that takes real
  *     processes or a test
  * @param load the workload that the simulator must run
+ * @param violates the invariants with which random seeds of the simulator detect it; empty if they are not run
+ * @param seeds seeds that are known to detect it
  */
 record ChaosMutant(
         String name,
@@ -29,7 +31,13 @@ record ChaosMutant(
         @Nullable UnitTest test,
         Set<Anomaly> finds,
         List<String> simulatedFaults,
-        LoadKind load) {
+        LoadKind load,
+        List<String> violates,
+        List<Long> seeds) {
+    boolean isSimulated() {
+        return !simulatedFaults.isEmpty() || !violates.isEmpty();
+    }
+
     Map<String, byte[]> compile() throws IOException {
         return MutantCompiler.compile(name, Path.of("..", sourceFile), edits);
     }

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
  * Loads the mutants in {@code src/mutants}, one per file. {@code #} lines describe the bug, {@code finds:} lists the
  * expected anomalies, {@code test:} names a module, test class and method, and {@code file:} the source file. {@code -}
  * lines are replaced by the following {@code +} lines. Each {@code simulate:} line is a fault in the plan that {@link
- * SimulatedMutantsTest} runs, and {@code load:} selects its workload.
+ * SimulatedMutantsTest} runs, and {@code load:} selects its workload. With {@code violates:} it runs random seeds
+ * instead, beginning with {@code seeds:}, until one violates one of these invariants.
  */
 final class ChaosMutants {
     private static final String SUFFIX = ".mutant";
@@ -42,6 +43,8 @@ final class ChaosMutants {
         Set<Anomaly> finds = EnumSet.noneOf(Anomaly.class);
         List<String> simulatedFaults = new ArrayList<>();
         LoadKind load = LoadKind.RAW;
+        List<String> violates = new ArrayList<>();
+        List<Long> seeds = new ArrayList<>();
         UnitTest test = null;
         String sourceFile = "";
         StringBuilder original = new StringBuilder();
@@ -57,6 +60,10 @@ final class ChaosMutants {
                 test = new UnitTest(words.get(0), words.get(1), words.get(2));
             } else if (line.startsWith("simulate:")) {
                 simulatedFaults.add(line.substring("simulate:".length()).strip());
+            } else if (line.startsWith("violates:")) {
+                violates.addAll(words(line));
+            } else if (line.startsWith("seeds:")) {
+                words(line).forEach(word -> seeds.add(Long.valueOf(word)));
             } else if (line.startsWith("load:")) {
                 load = LoadKind.ofText(words(line).getFirst()).orElseThrow();
             } else if (line.startsWith("file:")) {
@@ -84,7 +91,9 @@ final class ChaosMutants {
                 test,
                 finds,
                 simulatedFaults,
-                load);
+                load,
+                violates,
+                seeds);
     }
 
     private static List<String> words(String line) {

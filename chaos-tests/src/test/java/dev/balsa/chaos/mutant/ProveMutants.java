@@ -88,7 +88,7 @@ public final class ProveMutants {
 
     private void prove() throws Exception {
         for (ChaosMutant mutant : ChaosMutants.all()) {
-            if (isWanted(mutant.name()) && mutant.simulatedFaults().isEmpty()) {
+            if (isWanted(mutant.name()) && (mutant.test() != null || !mutant.isSimulated())) {
                 Path classes = compiled(mutant);
                 if (mutant.test() != null) {
                     isProven &= row(mutant, mutant.test(), classes);

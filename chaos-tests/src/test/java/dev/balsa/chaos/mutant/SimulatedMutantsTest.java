@@ -11,9 +11,12 @@ import dev.balsa.chaos.virtual.VirtualResult;
 import dev.balsa.chaos.virtual.VirtualRun;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.mutation.MutantLoader;
+import dev.balsa.simulation.engine.InvariantViolation;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("long")
 class SimulatedMutantsTest {
     private static final int MAX_SEEDS = 6;
+    private static final int MAX_RANDOM_SEEDS = 200;
 
     /** Runs a seed with the given faults and returns the anomalies, and any violation that ended the run. */
     public static class Probe implements BiFunction<Long, List<String>, List<String>> {
@@ -73,6 +77,41 @@ class SimulatedMutantsTest {
         @Override
         VirtualOptions options() {
             return VirtualOptions.DEFAULT.withLoad(LoadKind.COMPACTION);
+        }
+    }
+
+    /** Runs a seed with the features and faults that it draws, and returns the violated invariant, or an empty string. */
+    public static final class SwarmProbe implements LongFunction<String> {
+        public SwarmProbe() {}
+
+        @Override
+        public String apply(long seed) {
+            VirtualResult result = VirtualRun.run(seed, VirtualOptions.SWARM);
+            System.out.println(result);
+            return result.violation() instanceof InvariantViolation violation
+                    ? violation.invariant()
+                    : result.finding();
+        }
+    }
+
+    static Stream<ChaosMutant> swarmMutants() throws IOException {
+        return ChaosMutants.all().stream().filter(mutant -> !mutant.violates().isEmpty());
+    }
+
+    /** The known seeds only save time. Any change of the brokers changes what a seed does, so others follow them. */
+    @ParameterizedTest
+    @MethodSource("swarmMutants")
+    void isDetectedByRandomSeeds(ChaosMutant mutant) throws Exception {
+        try (MutantLoader loader = new MutantLoader(mutant.compile())) {
+            @SuppressWarnings("unchecked")
+            var mutated = (LongFunction<String>) loader.newInstance(SwarmProbe.class);
+            long detecting = Stream.concat(
+                            mutant.seeds().stream(),
+                            LongStream.rangeClosed(1, MAX_RANDOM_SEEDS).boxed())
+                    .filter(seed -> mutant.violates().contains(mutated.apply(seed)))
+                    .findFirst()
+                    .orElseThrow(() -> new AssertionError("No seed detected " + mutant + " as " + mutant.violates()));
+            assertEquals("", new SwarmProbe().apply(detecting), "seed " + detecting + " without the bug");
         }
     }
 

@@ -54,7 +54,12 @@ class PlanTextTest {
             "36 at 30ms for 10ms swapped-voters one(1)",
             "37 at 30ms for 10ms unreachable-voters one(1)",
             "38 at 30ms for 10ms wrong-advertised-address one(1)",
-            "39 at 30ms for 10ms bootstrap-crash(7) one(1)");
+            "39 at 30ms for 10ms bootstrap-crash(7) one(1)",
+            "40 at 30ms for 10ms wrong-clock(-31536000,boot,kept) one(1)",
+            "41 at 30ms for 10ms wrong-clock(5,running,corrected) one(1)",
+            "42 at 30ms for 10ms metadata-cut one(1)",
+            "43 at 30ms for 10ms controller-cut one(1)",
+            "44 at 30ms for 10ms stray-copy one(1)");
 
     @Test
     void everyFaultAndTargetRoundTrips() throws PlanFormatException {

@@ -50,6 +50,13 @@ class VirtualRunTest {
     }
 
     @Test
+    void drawnFeaturesAreDeterministicAndPass() {
+        assertEquals(
+                passing(22, VirtualOptions.SWARM).traceHash(),
+                passing(22, VirtualOptions.SWARM).traceHash());
+    }
+
+    @Test
     void transactionsAreDeterministicAndChecked() {
         VirtualOptions options = SHORT.withBrokers(3).withLoad(LoadKind.TRANSACTIONS);
         VirtualResult result = passing(1, options);

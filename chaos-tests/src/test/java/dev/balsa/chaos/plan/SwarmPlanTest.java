@@ -1,0 +1,40 @@
+package dev.balsa.chaos.plan;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.chaos.virtual.VirtualOptions;
+import dev.balsa.chaos.virtual.VirtualRun;
+import java.util.EnumSet;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class SwarmPlanTest {
+    private static final int SEEDS = 200;
+
+    @Test
+    void everyFeatureIsDrawnAndOmitted() {
+        Set<Feature> drawn = EnumSet.noneOf(Feature.class);
+        Set<Feature> always = EnumSet.allOf(Feature.class);
+        for (long seed = 1; seed <= SEEDS; seed++) {
+            drawn.addAll(Feature.draw(seed));
+            always.retainAll(Feature.draw(seed));
+        }
+        assertEquals(EnumSet.allOf(Feature.class), drawn);
+        assertEquals(Set.of(), always);
+    }
+
+    @Test
+    void wrongClocksNeverOverlap() {
+        for (long seed = 1; seed <= SEEDS; seed++) {
+            long rightFromMs = 0;
+            for (PlannedFault planned :
+                    VirtualRun.plan(seed, VirtualOptions.SWARM).faults()) {
+                if (planned.fault() instanceof Fault.WrongClock clock) {
+                    assertTrue(planned.atMs() >= rightFromMs, "seed " + seed);
+                    rightFromMs = clock.isCorrected() ? planned.endMs() : Long.MAX_VALUE;
+                }
+            }
+        }
+    }
+}
