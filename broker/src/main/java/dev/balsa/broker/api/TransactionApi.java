@@ -79,7 +79,10 @@ public final class TransactionApi {
         return router.find(transactionalId);
     }
 
-    /** Aborts the id's open transaction, fences its earlier producers, and names the first transaction. */
+    /**
+     * Aborts the id's open transaction, fences its earlier producers, and names the first transaction. Completes once
+     * the markers of all earlier transactions are committed, or fails with {@code THROTTLED} if that takes over 5 s.
+     */
     public CompletableFuture<ProducerEpoch> init(RequestContext context, TransactionRequest.Init init)
             throws FailureException {
         accessControl.of(context).require(AclOperation.WRITE, Resource.transactionalId(init.transactionalId()));

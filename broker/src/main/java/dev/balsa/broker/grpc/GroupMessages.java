@@ -73,7 +73,8 @@ final class GroupMessages {
                 request.getRebalanceTimeoutMs(),
                 request.getAssignor(),
                 request.getClientId(),
-                host);
+                host,
+                false);
     }
 
     private static GroupRequest.Owned owned(List<GroupPartitions> named, Function<UUID, String> topicNames)

@@ -41,7 +41,8 @@ public class Request<V> {
         return sizeBytes;
     }
 
-    final boolean isExpired(long nowNanos) {
+    /** Whether the deadline has passed at this time of the monotonic clock. */
+    public final boolean isExpired(long nowNanos) {
         return deadlineNanos != NO_DEADLINE && nowNanos - deadlineNanos >= 0;
     }
 

@@ -8,6 +8,7 @@ import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.kafka.protocol.ClientSoftware;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.List;
@@ -25,17 +26,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves ConsumerGroupHeartbeat (KIP-848) on groups with server-side assignment, which Kafka and Balsa consumers can
- * therefore share. Kafka clients send only what has changed, so one of their heartbeats may take several of Balsa's.
+ * therefore share. Kafka clients send only what has changed, so one of their heartbeats may take two of Balsa's.
  */
 final class ConsumerMembership {
     private static final String DEFAULT_ASSIGNOR = "uniform";
 
-    /** Kafka clients cannot long poll, so a member that awaits partitions asks more often. */
-    private static final int AWAITING_INTERVAL_MS = 250;
+    /** Kafka clients cannot long poll, so a member asks more often while its partitions change hands. */
+    private static final int RECONCILING_INTERVAL_MS = 250;
 
     private final KafkaRequest request;
     private final ConsumerGroupHeartbeatRequestData body;
     private final String memberId;
+    private final boolean toleratesShortInterval;
 
     /** Null if unchanged. */
     private final @Nullable SortedSet<PartitionKey> owned;
@@ -43,6 +45,8 @@ final class ConsumerMembership {
     private ConsumerMembership(KafkaRequest request, ConsumerGroupHeartbeatRequestData body) {
         this.request = request;
         this.body = body;
+        this.toleratesShortInterval =
+                ClientSoftware.of(request.connection().orElseThrow()).toleratesShortHeartbeatInterval();
         // Only clients of version 0 leave the id to the broker (KIP-1082).
         this.memberId = body.memberId().isEmpty() && body.memberEpoch() == 0
                 ? Uuid.randomUuid().toString()
@@ -75,9 +79,8 @@ final class ConsumerMembership {
                             .setMemberId(memberId)
                             .setMemberEpoch(epoch));
         }
-        return send(epoch, epoch == 0 ? subscription(Subscription.NONE) : null, owned)
+        return send(epoch == 0 ? subscription(Subscription.NONE) : null, owned)
                 .thenCompose(this::updateSubscription)
-                .thenCompose(this::releaseUnowned)
                 .thenApply(this::response);
     }
 
@@ -93,29 +96,12 @@ final class ConsumerMembership {
         Subscription wanted = subscription(current);
         return wanted.topics().equals(current.topics()) && wanted.pattern().equals(current.pattern())
                 ? CompletableFuture.completedFuture(member)
-                : Futures.attempt(() -> send(member.epoch(), wanted, null));
-    }
-
-    /**
-     * Confirms the revocations that the client never will: those of partitions that it has not yet been told about, and
-     * those that it has just confirmed with an epoch that is no longer the latest.
-     */
-    private CompletableFuture<Member> releaseUnowned(Member member) {
-        SortedSet<PartitionKey> held = new TreeSet<>();
-        member.revoking().forEach((partition, since) -> {
-            if (since <= body.memberEpoch() && (owned == null || owned.contains(partition))) {
-                held.add(partition);
-            }
-        });
-        // Every step releases a partition or finds a new epoch.
-        return held.size() == member.revoking().size()
-                ? CompletableFuture.completedFuture(member)
-                : Futures.attempt(() -> send(member.epoch(), null, held)).thenCompose(this::releaseUnowned);
+                : Futures.attempt(() -> send(wanted, null));
     }
 
     private CompletableFuture<Member> send(
-            long epoch, @Nullable Subscription subscription, @Nullable SortedSet<PartitionKey> partitions)
-            throws FailureException {
+            @Nullable Subscription subscription, @Nullable SortedSet<PartitionKey> partitions) throws FailureException {
+        int epoch = body.memberEpoch();
         var heartbeat = new GroupRequest.Heartbeat(
                 body.groupId(),
                 memberId,
@@ -129,7 +115,8 @@ final class ConsumerMembership {
                 Math.max(0, body.rebalanceTimeoutMs()),
                 Objects.requireNonNullElse(body.serverAssignor(), epoch == 0 ? DEFAULT_ASSIGNOR : ""),
                 request.clientId(),
-                request.clientHost());
+                request.clientHost(),
+                true);
         int elements = 1
                 + (subscription == null ? 0 : subscription.topics().size())
                 + (partitions == null ? 0 : partitions.size());
@@ -138,11 +125,12 @@ final class ConsumerMembership {
 
     private ConsumerGroupHeartbeatResponseData response(Member member) {
         int intervalMs = member.profile().heartbeatIntervalMs();
+        boolean asksOften = toleratesShortInterval && !member.isReconciled();
         var response = new ConsumerGroupHeartbeatResponseData()
                 .setMemberId(memberId)
                 .setMemberEpoch(Math.toIntExact(member.epoch()))
                 .setHeartbeatIntervalMs(
-                        member.awaited().isEmpty() ? intervalMs : Math.min(intervalMs, AWAITING_INTERVAL_MS));
+                        asksOften ? Math.min(intervalMs, RECONCILING_INTERVAL_MS) : intervalMs);
         // Clients send every field after an error.
         boolean isComplete = body.rebalanceTimeoutMs() >= 0 && owned != null;
         if (member.epoch() != body.memberEpoch() || isComplete) {

@@ -18,4 +18,9 @@ public final class ClientSoftware {
     public boolean recoversFromUnknownProducer() {
         return isJava;
     }
+
+    /** Whether a short heartbeat interval is harmless. librdkafka also uses the interval as the heartbeat's timeout. */
+    public boolean toleratesShortHeartbeatInterval() {
+        return isJava;
+    }
 }

@@ -349,7 +349,11 @@ class GroupApisTest {
             // Between two of its heartbeats, a receives four partitions and is asked to release two.
             heartbeat(client, "b", -1, null);
             var third = heartbeat(client, "c", 0, List.of(TOPIC));
-            assertEquals(2, partitions(heartbeat(client, "a", joined.memberEpoch(), null)));
+            assertEquals(3_000, third.heartbeatIntervalMs(), "a client may use the interval as its timeout");
+            joined = heartbeat(client, "a", joined.memberEpoch(), null);
+            assertEquals(2, partitions(joined));
+            assertNull(heartbeat(client, "c", third.memberEpoch(), null).assignment(), "the heartbeat may be late");
+            heartbeat(client, "a", joined.memberEpoch(), null);
             assertEquals(2, partitions(heartbeat(client, "c", third.memberEpoch(), null)));
         }
     }

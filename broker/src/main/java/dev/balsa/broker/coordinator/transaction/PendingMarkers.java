@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,7 @@ final class PendingMarkers {
 
     private final MarkerSender sender;
     private final Executor eventLoop;
+    private final Consumer<String> onConfirmed;
 
     /** Mirrors the pending markers of each id in the committed state. */
     private final Map<String, List<Progress>> byName = new HashMap<>();
@@ -40,7 +42,9 @@ final class PendingMarkers {
     private long retriedNanos;
     private boolean isClosed;
 
-    PendingMarkers(MarkerSender sender, Executor eventLoop, long nowNanos) {
+    /** @param onConfirmed receives the transactional id of each marker that all participants have confirmed */
+    PendingMarkers(MarkerSender sender, Executor eventLoop, Consumer<String> onConfirmed, long nowNanos) {
+        this.onConfirmed = onConfirmed;
         this.sender = sender;
         this.eventLoop = eventLoop;
         this.retriedNanos = nowNanos;
@@ -120,6 +124,7 @@ final class PendingMarkers {
         progress.unconfirmed().remove(attempt.participant());
         if (progress.unconfirmed().isEmpty()) {
             completed.add(new TransactionRequest.Complete(attempt.name(), progress.marker()));
+            onConfirmed.accept(attempt.name());
         }
         Progress next = firstUnconfirmed(byName.getOrDefault(attempt.name(), List.of()), attempt.participant());
         if (next != null) {
@@ -148,6 +153,13 @@ final class PendingMarkers {
                 .filter(progress -> progress.unconfirmed().isEmpty())
                 .map(progress -> new TransactionRequest.Complete(name, progress.marker()))
                 .toList();
+    }
+
+    /** Whether all participants have confirmed the id's markers up to and including this transaction. */
+    boolean areConfirmed(String name, long transactionNumber) {
+        return byName.getOrDefault(name, List.of()).stream()
+                .allMatch(progress ->
+                        progress.unconfirmed().isEmpty() || progress.marker().transactionNumber() > transactionNumber);
     }
 
     void close() {

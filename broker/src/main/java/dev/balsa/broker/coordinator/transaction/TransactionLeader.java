@@ -27,6 +27,7 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
     private final TransactionPorts ports;
     private final TransactionDeadlines deadlines;
     private final PendingMarkers markers;
+    private final DelayedInits inits;
     private final Consumer<TransactionalId.Outcome> onEnded;
 
     /** Timers pause while their earlier requests are pending, which bounds the queue. */
@@ -49,7 +50,8 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
         checkedNanos = nowNanos;
         expiryCheckedNanos = nowNanos;
         deadlines.tighten(runtime.state(), ports.wallClock().millis(), nowNanos);
-        markers = new PendingMarkers(ports.markers(), eventLoop, nowNanos);
+        markers = new PendingMarkers(ports.markers(), eventLoop, this::onConfirmed, nowNanos);
+        inits = new DelayedInits(markers);
         markers.onCommit(runtime.state().ids().values());
     }
 
@@ -70,11 +72,11 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
                 String name = command.request.transactionalId();
                 TransactionalId before = decider.state().find(name);
                 TransactionReply reply = decider.decide(command.request, command.spareProducerId);
-                Optional<TransactionalId.Outcome> outcome =
-                        outcome(command.request, before, decider.state().find(name));
+                TransactionalId after = decider.state().find(name);
+                Optional<TransactionalId.Outcome> outcome = outcome(command.request, before, after);
                 return _ -> {
                     outcome.ifPresent(onEnded);
-                    respond(command, reply);
+                    respond(command, reply, after);
                 };
             }
 
@@ -106,14 +108,25 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
         return Optional.of(ended == null || isFenced ? TransactionalId.Outcome.ABORTED : ended.outcome());
     }
 
-    private static void respond(TransactionCommand command, TransactionReply reply) {
+    private void respond(TransactionCommand command, TransactionReply reply, @Nullable TransactionalId id) {
         if (command.request instanceof TransactionRequest.TimeOut timeOut
                 && reply.equals(new TransactionReply.Done(true))) {
             LOG.info(
                     "Aborted the transaction of {}, which exceeded its timeout",
                     TopicName.quoted(timeOut.transactionalId()));
         }
-        command.reply().complete(reply);
+        if (command.request instanceof TransactionRequest.Init
+                && reply instanceof TransactionReply.Next
+                && id != null) {
+            inits.completeOrDelay(
+                    command, reply, id.transactionNumber(), ports.clock().nanos());
+        } else {
+            command.reply().complete(reply);
+        }
+    }
+
+    private void onConfirmed(String name) {
+        inits.onConfirmed(name);
     }
 
     @Override
@@ -130,6 +143,7 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
     @Override
     public void tick(long nowNanos) {
         markers.tick(nowNanos);
+        inits.tick(nowNanos);
         if (pendingInternal > 0 || nowNanos - checkedNanos < CHECK_NANOS) {
             return;
         }
@@ -165,5 +179,6 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
     @Override
     public void close(Failure redirect) {
         markers.close();
+        inits.failAll(redirect);
     }
 }

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.store.MemoryStateStore;
 import dev.balsa.broker.testing.FakeGroup;
 import dev.balsa.broker.testing.FakeHost;
@@ -72,6 +74,40 @@ class TransactionCoordinatorTest {
         replica.raft.commitAll();
         assertEquals(List.of(A, B), participants());
         assertTrue(reply.isDone(), "the response does not wait for the markers");
+    }
+
+    @Test
+    void initializationWaitsForTheMarkersOfTheLastCommit() {
+        execute(new TransactionRequest.End(first, true, false));
+        CompletableFuture<TransactionReply> init = submit(new TransactionRequest.Init(ID, TIMEOUT_MS, "b"));
+        replica.raft.commitAll();
+        sent.removeFirst().result().complete(null);
+        replica.raft.run();
+        assertFalse(init.isDone());
+
+        sent.removeFirst().result().complete(null);
+        replica.raft.run();
+        assertEquals(first.producerEpoch() + 2, next(init.resultNow()).producerEpoch());
+    }
+
+    @Test
+    void repeatedInitializationWaitsForItsAbortAlsoAtANewLeader() throws IOException {
+        var request = new TransactionRequest.Init(ID, TIMEOUT_MS, "b");
+        CompletableFuture<TransactionReply> init = submit(request);
+        tick(1_100);
+        assertEquals(
+                ErrorReason.THROTTLED,
+                ((FailureException) init.exceptionNow()).failure().reason());
+
+        sent.clear();
+        follower().leadReady(2);
+        init = submit(request);
+        tick(200);
+        assertFalse(init.isDone());
+
+        sent.forEach(marker -> marker.result().complete(null));
+        replica.raft.run();
+        assertEquals(first.producerEpoch() + 1, next(init.resultNow()).producerEpoch());
     }
 
     @Test

@@ -33,6 +33,8 @@ public sealed interface GroupRequest {
      * @param lastEpoch the previous epoch of a rejoining member, otherwise 0
      * @param sessionTimeoutMs 0 for unchanged or default, as for the next two parameters
      * @param assignor not yet validated; empty for unchanged or no preference
+     * @param isIncremental whether the client reports its partitions only when they change, and has one heartbeat in
+     *     flight, as Kafka clients do
      */
     record Heartbeat(
             String group,
@@ -47,23 +49,33 @@ public sealed interface GroupRequest {
             int rebalanceTimeoutMs,
             String assignor,
             String clientId,
-            String clientHost)
+            String clientHost,
+            boolean isIncremental)
             implements GroupRequest {
-        public Heartbeat withSubscription(Subscription changed) {
+        public Heartbeat withSubscription(@Nullable Subscription changed) {
+            return with(memberEpoch, changed, owned);
+        }
+
+        public Heartbeat withOwned(long epoch, Owned changed) {
+            return with(epoch, subscription, changed);
+        }
+
+        private Heartbeat with(long epoch, @Nullable Subscription topics, @Nullable Owned partitions) {
             return new Heartbeat(
                     group,
                     memberId,
-                    memberEpoch,
+                    epoch,
                     instanceId,
-                    changed,
-                    owned,
+                    topics,
+                    partitions,
                     lastEpoch,
                     sessionTimeoutMs,
                     heartbeatIntervalMs,
                     rebalanceTimeoutMs,
                     assignor,
                     clientId,
-                    clientHost);
+                    clientHost,
+                    isIncremental);
         }
     }
 

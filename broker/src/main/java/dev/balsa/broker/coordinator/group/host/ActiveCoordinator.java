@@ -34,6 +34,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private final CoordinatorPorts ports;
     private final long termStartMs;
     private final MemberSessions sessions;
+    private final IncrementalHeartbeats incremental;
     private final GroupsQuota quota;
     private final DelayedHeartbeats heartbeats = new DelayedHeartbeats();
     private final ClassicWaiters classicWaiters = new ClassicWaiters();
@@ -60,6 +61,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         this.termStartMs = termStartMs;
         this.abandoned = new AbandonedTopics(ports.settings().offsetRetentionMs());
         this.quota = new GroupsQuota(ports.settings().maxStateBytes());
+        this.incremental = new IncrementalHeartbeats(runtime.state());
         this.classicPhases = new ClassicPhases(runtime.state());
         this.sessions = new MemberSessions(runtime.state(), ports.clock().nanos());
     }
@@ -101,7 +103,8 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                     return _ -> command.complete(List.of());
                 }
                 command.checkNotFenced();
-                DecisionRound.Result result = round.add(offeredIds.resolve(command.request()));
+                DecisionRound.Result result =
+                        round.add(incremental.resolve(offeredIds.resolve(command.request()), round.state()));
                 return committed -> respond(command, result, committed);
             }
 
@@ -150,6 +153,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
             }
             offeredIds.onApplied(record);
             sessions.onApplied(record, state);
+            incremental.onApplied(record, state);
             heartbeats.onApplied(record, state);
             abandoned.onApplied(record);
         }

@@ -194,7 +194,7 @@ final class MemberSessions {
         return ages;
     }
 
-    private static @Nullable Member member(GroupsState state, String group, String memberId) {
+    static @Nullable Member member(GroupsState state, String group, String memberId) {
         Group known = state.group(group);
         return known == null ? null : known.member(memberId);
     }

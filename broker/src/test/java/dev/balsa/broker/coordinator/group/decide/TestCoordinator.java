@@ -128,7 +128,8 @@ final class TestCoordinator {
                 0,
                 assignor,
                 "client",
-                "host");
+                "host",
+                false);
     }
 
     static GroupRequest.Leave leave(String id) {

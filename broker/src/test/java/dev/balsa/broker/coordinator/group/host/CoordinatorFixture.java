@@ -160,7 +160,8 @@ final class CoordinatorFixture {
                 0,
                 "",
                 "client",
-                "host");
+                "host",
+                false);
     }
 
     static GroupRequest.Commit commit(int partition, long offset) {
