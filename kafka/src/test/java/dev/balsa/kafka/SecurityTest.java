@@ -67,6 +67,9 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
@@ -357,14 +360,53 @@ class SecurityTest {
         }
     }
 
+    @Test
+    void anExpiredTokenEndsIdleWaitingAndBusyConnections() throws Exception {
+        addUser("expiring", AclOperation.READ);
+        var fetch = new FetchRequestData().setMaxWaitMs(30_000).setMinBytes(1).setMaxBytes(1_000);
+        fetch.topics()
+                .add(new FetchTopic()
+                        .setTopic("expiring")
+                        .setPartitions(List.of(new FetchPartition().setPartitionMaxBytes(1_000))));
+        int leader = admin.describeTopics(List.of("expiring"))
+                .allTopicNames()
+                .get()
+                .get("expiring")
+                .partitions()
+                .getFirst()
+                .leader()
+                .id();
+        try (RawClient idle = connect(1);
+                RawClient waiting = connect(leader);
+                RawClient busy = connect(1);
+                RawClient renewed = connect(1)) {
+            // Brokers allow for 30 s of clock skew.
+            String token = bearer("expiring", Instant.now().minusSeconds(22));
+            for (RawClient client : List.of(idle, waiting, busy, renewed)) {
+                assertEquals(0, login(client, "OAUTHBEARER", token).errorCode());
+            }
+            assertEquals(0, login(renewed, "OAUTHBEARER", bearer("expiring")).errorCode());
+            waiting.send(RawClient.frame(fetch, 12));
+
+            eventually(() -> assertRejectsMetadata(busy));
+            assertNull(idle.receiveOrClosed());
+            assertNull(waiting.receiveOrClosed());
+            assertEquals(List.of("expiring"), topics(renewed));
+        }
+    }
+
     private static String bearer(String user) throws Exception {
+        return bearer(user, LATER);
+    }
+
+    private static String bearer(String user, Instant expiry) throws Exception {
         var token = new SignedJWT(
                 new JWSHeader.Builder(JWSAlgorithm.ES256).keyID("key").build(),
                 new JWTClaimsSet.Builder()
                         .subject(user)
                         .issuer("issuer")
                         .audience("balsa")
-                        .expirationTime(Date.from(LATER))
+                        .expirationTime(Date.from(expiry))
                         .build());
         token.sign(new ECDSASigner(tokenKey));
         return "n,,\1auth=Bearer " + token.serialize() + "\1\1";

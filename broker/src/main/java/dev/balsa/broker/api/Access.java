@@ -40,14 +40,29 @@ public final class Access {
 
     /** Returns null if the operation is allowed. Otherwise audits the denial and returns it; it does not reveal whether the resource exists. */
     public @Nullable Failure denial(AclOperation operation, Resource resource) {
+        return allows(operation, resource) ? null : deny(operation, resource, subject(resource));
+    }
+
+    /**
+     * Like {@link #denial}, for a resource whose name is not in the request. The denial names it only if the principal may describe it.
+     *
+     * @param alias stands for the resource otherwise
+     */
+    @Nullable
+    Failure denialOfUnnamed(AclOperation operation, Resource resource, String alias) {
         if (allows(operation, resource)) {
             return null;
         }
-        audit.denied(client(), operation, resource);
+        return deny(operation, resource, allows(AclOperation.DESCRIBE, resource) ? subject(resource) : alias);
+    }
+
+    private static String subject(Resource resource) {
         String type = resource.type().name().toLowerCase(Locale.ROOT).replace('_', ' ');
-        String subject = resource.type() == ResourceType.CLUSTER
-                ? "the cluster"
-                : type + " " + TopicName.quoted(resource.name());
+        return resource.type() == ResourceType.CLUSTER ? "the cluster" : type + " " + TopicName.quoted(resource.name());
+    }
+
+    private Failure deny(AclOperation operation, Resource resource, String subject) {
+        audit.denied(client(), operation, resource);
         String remedy = context.principal().equals(Principal.ANONYMOUS)
                 ? "connect with credentials"
                 : "an administrator can allow it with `balsa acl add`";
@@ -97,6 +112,11 @@ public final class Access {
     /** Whether a metadata change can take these rights away. */
     boolean isRevocable() {
         return isRestricted || context.principal().credentialId() != 0;
+    }
+
+    /** The same principal's rights under other ACLs. */
+    Access asOf(SecurityImage other) {
+        return new Access(context, other, isRestricted, isAudited, audit);
     }
 
     RequestContext context() {

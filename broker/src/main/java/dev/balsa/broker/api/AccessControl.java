@@ -8,6 +8,7 @@ import dev.balsa.broker.access.ScramCredential;
 import dev.balsa.broker.access.ScramMechanism;
 import dev.balsa.broker.access.ScramUser;
 import dev.balsa.broker.access.SecurityImage;
+import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -16,6 +17,7 @@ import dev.balsa.broker.metadata.MetadataListener;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -49,6 +51,7 @@ public final class AccessControl implements MetadataListener {
     private final BooleanSupplier isCaughtUp;
     private final AuditLog audit;
     private final MonotonicClock clock;
+    private final InstantSource wallClock;
     private final Executor executor;
     private final long startedNanos;
     private final Set<AccessWatch> watches = Collections.synchronizedSet(new LinkedHashSet<>());
@@ -67,12 +70,14 @@ public final class AccessControl implements MetadataListener {
             BooleanSupplier isCaughtUp,
             AuditLog audit,
             MonotonicClock clock,
+            InstantSource wallClock,
             Executor executor) {
         this.settings = settings;
         this.metadata = metadata;
         this.isCaughtUp = isCaughtUp;
         this.audit = audit;
         this.clock = clock;
+        this.wallClock = wallClock;
         this.executor = executor;
         this.startedNanos = clock.nanos();
     }
@@ -96,13 +101,36 @@ public final class AccessControl implements MetadataListener {
     /**
      * Returns the current rights of a request's principal.
      *
-     * @throws FailureException {@code CREDENTIALS_INVALID} if its password is no longer valid, or {@code NO_LEADER} while a restarted
-     *     broker catches up
+     * @throws FailureException {@code CREDENTIALS_INVALID} if its password is no longer valid, {@code AUTHENTICATION_UNAVAILABLE} if the
+     *     token of a forwarded request has expired, or {@code NO_LEADER} while a restarted broker catches up
      */
     public Access of(RequestContext context) throws FailureException {
         Principal principal = context.principal();
         boolean isRestricted = settings.isEnabled() && !settings.superUsers().contains(principal.name());
         SecurityImage security = isRestricted || principal.credentialId() != 0 ? loaded() : current();
+        requireCurrent(security, principal);
+        // The client's own listener ends its requests when the token expires, but by a clock that may be behind.
+        if (principal.expiresAtMs() != Principal.NEVER
+                && context.listener().equals(RequestContext.PEER_LISTENER)
+                && wallClock.millis() >= principal.expiresAtMs()) {
+            // Retriable, since the client may have renewed a token that expired on the way.
+            throw Failure.of(
+                            ErrorReason.AUTHENTICATION_UNAVAILABLE,
+                            "the token has expired by this broker's clock; retry with a new one")
+                    .toException();
+        }
+        return new Access(context, security, isRestricted, settings.isEnabled(), audit);
+    }
+
+    /**
+     * Returns the command with the condition that the principal's password is still valid when the controller decides
+     * it. The controller's committed image lacks the changes that are ahead of the command in the log.
+     */
+    public static ControllerCommand onBehalfOf(Principal principal, ControllerCommand command) {
+        return new ControllerCommand.Conditional(image -> requireCurrent(image.security(), principal), command);
+    }
+
+    private static void requireCurrent(SecurityImage security, Principal principal) throws FailureException {
         if (!security.isCurrent(principal)) {
             throw Failure.of(
                             ErrorReason.CREDENTIALS_INVALID,
@@ -110,7 +138,6 @@ public final class AccessControl implements MetadataListener {
                                     + " was deleted or has a new password; log in again")
                     .toException();
         }
-        return new Access(context, security, isRestricted, settings.isEnabled(), audit);
     }
 
     /**

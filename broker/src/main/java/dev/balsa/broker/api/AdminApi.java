@@ -15,6 +15,7 @@ import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.metadata.TopicOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -65,8 +66,22 @@ public final class AdminApi {
             access.requireAndAudit(
                     "CreateTopic " + command.name(), AclOperation.CREATE, access.creationResource(command.name()));
             return checkJournal(command.configs())
-                    .thenCompose(_ -> changeTopic(context, command, awaitLeaders && !command.validateOnly()));
+                    .thenCompose(_ -> changeTopic(context, command, awaitLeaders && !command.validateOnly()))
+                    .thenApply(created -> withCollisions(access, created));
         });
+    }
+
+    /** Adds a warning for each similar topic that the principal may describe. */
+    private CommandResult.TopicChanged withCollisions(Access access, CommandResult.TopicChanged created) {
+        List<String> warnings = new ArrayList<>(created.warnings());
+        String name = created.topic().name();
+        for (String other : metadata.image().topics().keySet()) {
+            if (!other.equals(name) && TopicName.collides(other, name) && access.mayDescribeTopic(other)) {
+                warnings.add("the name differs from topic " + other
+                        + " only in '.' and '_', which collide in the names of metrics");
+            }
+        }
+        return new CommandResult.TopicChanged(created.topic(), warnings);
     }
     /**
      * Waits up to 2 s for this broker to learn of a topic and its leaders, and returns whether it did. A front end
@@ -103,7 +118,7 @@ public final class AdminApi {
                 "DeleteTopic",
                 AclOperation.DELETE,
                 Resource.topic(name),
-                () -> controller.submit(new ControllerCommand.DeleteTopic(name), context.timeoutNanos()));
+                () -> controller.submit(context, new ControllerCommand.DeleteTopic(name), context.timeoutNanos()));
     }
     /**
      * Fails with {@code UNKNOWN_TOPIC} if the topic does not exist.
@@ -179,7 +194,7 @@ public final class AdminApi {
                 AclOperation.ALTER,
                 Resource.CLUSTER,
                 () -> controller
-                        .submit(command, context.timeoutNanos())
+                        .submit(context, command, context.timeoutNanos())
                         .thenApply(result -> ((CommandResult.ReassignmentAccepted) result).partition()));
     }
     /**
@@ -232,8 +247,9 @@ public final class AdminApi {
 
     private CompletableFuture<CommandResult.TopicChanged> changeTopic(
             RequestContext context, ControllerCommand command, boolean awaitLeaders) {
-        CompletableFuture<CommandResult.TopicChanged> changed =
-                controller.submit(command, context.timeoutNanos()).thenApply(CommandResult.TopicChanged.class::cast);
+        CompletableFuture<CommandResult.TopicChanged> changed = controller
+                .submit(context, command, context.timeoutNanos())
+                .thenApply(CommandResult.TopicChanged.class::cast);
         return awaitLeaders
                 ? changed.thenCompose(result -> visibility
                         .awaitLeaders(result.topic(), context.timeoutNanos())

@@ -30,8 +30,9 @@ public final class ControllerRouter {
         this.clock = clock;
     }
 
-    CompletableFuture<CommandResult> submit(ControllerCommand command, long timeoutNanos) {
-        return route(() -> controller.submit(command, clock.nanos() + timeoutNanos))
+    CompletableFuture<CommandResult> submit(RequestContext client, ControllerCommand command, long timeoutNanos) {
+        ControllerCommand conditional = AccessControl.onBehalfOf(client.principal(), command);
+        return route(() -> controller.submit(conditional, clock.nanos() + timeoutNanos))
                 .thenApply(CommandReply::result);
     }
     /** Reads the metadata linearizably. */

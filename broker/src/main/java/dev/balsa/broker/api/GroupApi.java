@@ -27,6 +27,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Consumer group membership and inspection. Methods that name a group throw {@code INVALID_GROUP_ID} for an
@@ -101,6 +103,15 @@ public final class GroupApi {
         return topic == null ? "" : topic.name();
     }
 
+    /** Like {@link #topicName}, but also returns an empty string for the topics that the principal may not describe. */
+    public Function<UUID, String> visibleTopicNames(RequestContext context) throws FailureException {
+        Access access = accessControl.of(context);
+        return id -> {
+            String name = topicName(id);
+            return access.mayDescribeTopic(name) ? name : "";
+        };
+    }
+
     /**
      * Checks a topic that a request gives by both name and id.
      *
@@ -142,10 +153,7 @@ public final class GroupApi {
                 .thenCompose(reply -> Futures.attempt(() -> {
                     Member member = Objects.requireNonNull(reply.member(), "heartbeat response without a member");
                     // The request omits an unchanged subscription, and the ACLs may have changed during the long poll.
-                    requireSubscription(
-                            accessControl.of(context),
-                            heartbeat.group(),
-                            member.profile().subscription());
+                    requireStoredSubscription(accessControl.of(context), heartbeat.group(), member);
                     return CompletableFuture.completedFuture(member);
                 }));
     }
@@ -154,20 +162,28 @@ public final class GroupApi {
     private static GroupRequest.Heartbeat authorize(Access access, GroupRequest.Heartbeat heartbeat)
             throws FailureException {
         Subscription subscription = Objects.requireNonNullElse(heartbeat.subscription(), Subscription.NONE);
-        requireSubscription(access, heartbeat.group(), subscription);
+        access.require(AclOperation.READ, Resource.group(heartbeat.group()));
+        for (String topic : subscription.topics()) {
+            access.require(AclOperation.DESCRIBE, Resource.topic(topic));
+        }
         return access.isRestricted() && !subscription.pattern().isEmpty()
                 ? heartbeat.withSubscription(subscription.seenBy(new Subscription.Viewer(
                         access.context().principal().name(), access.context().clientHost())))
                 : heartbeat;
     }
 
-    private static void requireSubscription(Access access, String group, Subscription subscription)
-            throws FailureException {
+    /** The member may be another principal's, so a denial must not name its topics. */
+    private static void requireStoredSubscription(Access access, String group, Member member) throws FailureException {
         access.require(AclOperation.READ, Resource.group(group));
-        for (String topic : subscription.topics()) {
-            access.require(AclOperation.DESCRIBE, Resource.topic(topic));
+        for (String topic : member.profile().subscription().topics()) {
+            Failure denial = access.denialOfUnnamed(
+                    AclOperation.DESCRIBE, Resource.topic(topic), "a topic of the member's subscription");
+            if (denial != null) {
+                throw denial.toException();
+            }
         }
     }
+
     /** The timeout of a heartbeat, including its long poll. */
     public static long heartbeatTimeoutMs(int maxWaitMs) {
         return Timeouts.DEFAULT_MS + Math.clamp(maxWaitMs, 0, MAX_WAIT_MS);
@@ -236,6 +252,10 @@ public final class GroupApi {
         group.topics().keySet().forEach(id -> names.add(topicName(id)));
         for (Map.Entry<String, Member> member : group.members().entrySet()) {
             names.addAll(member.getValue().profile().subscription().topics());
+            // Partitions that are being revoked, or that a classic leader has assigned, may be of other topics.
+            Stream.of(member.getValue().target(), member.getValue().revoking().keySet())
+                    .flatMap(Set::stream)
+                    .forEach(partition -> names.add(topicName(partition.topicId())));
         }
         if (!names.stream().allMatch(name -> name.isEmpty() || access.mayDescribeTopic(name))) {
             throw Failure.of(

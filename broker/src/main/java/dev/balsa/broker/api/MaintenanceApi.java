@@ -55,7 +55,9 @@ public final class MaintenanceApi {
                 AclOperation.ALTER,
                 Resource.CLUSTER,
                 () -> controller.submit(
-                        new ControllerCommand.RaiseFeatureLevel(level), context.timeoutNanos(CONTROLLER_TIMEOUT_MS)));
+                        context,
+                        new ControllerCommand.RaiseFeatureLevel(level),
+                        context.timeoutNanos(CONTROLLER_TIMEOUT_MS)));
     }
     /** Runs one step of {@link ClusterRecovery#recover}, or redirects to a broker with newer metadata. */
     public CompletableFuture<RecoveryOutcome.Progress> recover(

@@ -193,7 +193,10 @@ public final class MembershipApi {
             return Futures.failed(Failures.throttled("the request was cancelled during the health check"));
         }
         return controller
-                .submit(new ControllerCommand.ChangeMembership(request, survey, validateOnly), context.timeoutNanos())
+                .submit(
+                        context,
+                        new ControllerCommand.ChangeMembership(request, survey, validateOnly),
+                        context.timeoutNanos())
                 .thenApply(CommandResult.MembershipChanged.class::cast);
     }
 

@@ -120,7 +120,10 @@ public final class OffsetApi {
                 // The coordinator could learn of this id before it decides, and the name in the request proves nothing.
                 return Failures.unknownTopic(offset.topic());
             }
-            return access.denial(AclOperation.READ, Resource.topic(topic == null ? offset.topic() : topic.name()));
+            return topic == null || offset.topicId() == null
+                    ? access.denial(AclOperation.READ, Resource.topic(offset.topic()))
+                    : access.denialOfUnnamed(
+                            AclOperation.READ, Resource.topic(topic.name()), "the topic with id " + topic.id());
         });
     }
 

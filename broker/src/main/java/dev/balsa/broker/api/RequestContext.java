@@ -4,6 +4,9 @@ import dev.balsa.broker.access.Principal;
 
 /** The caller and lifetime of one request or stream. Implemented by each front end; must be thread-safe. */
 public interface RequestContext {
+    /** The {@link #listener} of a request that another broker has forwarded. */
+    String PEER_LISTENER = "peer";
+
 
     /** The identity that the listener established for the client. */
     Principal principal();

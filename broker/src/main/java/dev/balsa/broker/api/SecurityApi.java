@@ -169,8 +169,12 @@ public final class SecurityApi {
         return Futures.attempt(() -> {
             Access access = accessControl.of(context);
             access.requireAndAudit(action, operation, Resource.CLUSTER);
+            // A principal must not restore its own rights with a command that is queued behind their removal.
+            var command = new ControllerCommand.Conditional(
+                    image -> access.asOf(image.security()).require(operation, Resource.CLUSTER),
+                    new ControllerCommand.ChangeSecurity(request));
             return controller
-                    .submit(new ControllerCommand.ChangeSecurity(request), context.timeoutNanos())
+                    .submit(context, command, context.timeoutNanos())
                     .thenComposeAsync(
                             result -> {
                                 List<SecurityEntry> entries = ((CommandResult.SecurityChanged) result).entries();

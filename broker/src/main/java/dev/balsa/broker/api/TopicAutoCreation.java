@@ -1,5 +1,6 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.error.Failure;
 import java.util.Collection;
 import java.util.Map;
@@ -7,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Creates the unknown topics that a producer names, as {@code auto.create.topics.enable} asks. */
 public interface TopicAutoCreation {
-    TopicAutoCreation DISABLED = _ -> CompletableFuture.completedFuture(Map.of());
+    TopicAutoCreation DISABLED = (_, _) -> CompletableFuture.completedFuture(Map.of());
 
     /**
      * Creates the topics that this broker does not know, and waits briefly for their leaders. The future is already
@@ -15,5 +16,5 @@ public interface TopicAutoCreation {
      *
      * @return by name, why a topic is not usable
      */
-    CompletableFuture<Map<String, Failure>> ensure(Collection<String> names);
+    CompletableFuture<Map<String, Failure>> ensure(Principal client, Collection<String> names);
 }

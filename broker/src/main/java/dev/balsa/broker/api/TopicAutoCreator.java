@@ -1,5 +1,7 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -12,7 +14,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /** Has the controller create topics. Concurrent requests for one topic share an attempt. */
 public final class TopicAutoCreator implements TopicAutoCreation {
@@ -20,26 +22,28 @@ public final class TopicAutoCreator implements TopicAutoCreation {
     private static final long RETRY_MS = 200;
 
     private final MetadataSource metadata;
-    private final Function<String, CompletableFuture<Void>> create;
+    private final BiFunction<Principal, String, CompletableFuture<Void>> create;
     private final TopicVisibility visibility;
     private final Map<String, CompletableFuture<Optional<Failure>>> inFlight = new ConcurrentHashMap<>();
 
     /** @param create sends an idempotent creation request to the controller */
     public TopicAutoCreator(
-            MetadataSource metadata, Function<String, CompletableFuture<Void>> create, TopicVisibility visibility) {
+            MetadataSource metadata,
+            BiFunction<Principal, String, CompletableFuture<Void>> create,
+            TopicVisibility visibility) {
         this.metadata = metadata;
         this.create = create;
         this.visibility = visibility;
     }
 
     @Override
-    public CompletableFuture<Map<String, Failure>> ensure(Collection<String> names) {
+    public CompletableFuture<Map<String, Failure>> ensure(Principal client, Collection<String> names) {
         MetadataImage image = metadata.image();
         Map<String, CompletableFuture<Optional<Failure>>> attempts = new TreeMap<>();
         for (String name : names) {
             // A topic that is still being created appears in the metadata before it has leaders.
             if (image.topic(name) == null || inFlight.containsKey(name)) {
-                attempts.computeIfAbsent(name, this::attempt);
+                attempts.computeIfAbsent(name, _ -> attempt(client, name));
             }
         }
         return Futures.all(List.copyOf(attempts.values())).thenApply(_ -> {
@@ -49,7 +53,7 @@ public final class TopicAutoCreator implements TopicAutoCreation {
         });
     }
 
-    private CompletableFuture<Optional<Failure>> attempt(String name) {
+    private CompletableFuture<Optional<Failure>> attempt(Principal client, String name) {
         try {
             TopicName.checkForUsers(name);
         } catch (FailureException e) {
@@ -64,7 +68,8 @@ public final class TopicAutoCreator implements TopicAutoCreation {
         if (running != null) {
             return running;
         }
-        var _ = create.apply(name).thenCompose(_ -> visibility.awaitTopic(name)).whenComplete((isUsable, thrown) -> {
+        CompletableFuture<Boolean> created = create.apply(client, name).thenCompose(_ -> visibility.awaitTopic(name));
+        var _ = created.whenComplete((isUsable, thrown) -> {
             inFlight.remove(name);
             if (thrown != null) {
                 attempt.complete(Optional.of(forProducer(name, Futures.failure(thrown))));
@@ -77,6 +82,10 @@ public final class TopicAutoCreator implements TopicAutoCreation {
 
     /** The controller's leader hints and unknown outcomes would be mistaken for those of the write. */
     private static Failure forProducer(String name, Failure cause) {
+        if (cause.reason() == ErrorReason.CREDENTIALS_INVALID) {
+            // Other principals may share the attempt.
+            return notReady(name, "the controller has rejected the credentials of the client that asked first");
+        }
         return cause.reason().isRetriable() || !cause.reason().isDefinite() ? notReady(name, cause.message()) : cause;
     }
 

@@ -3,6 +3,7 @@ package dev.balsa.broker.controller;
 import dev.balsa.broker.controller.ControllerCommand.AddPartitions;
 import dev.balsa.broker.controller.ControllerCommand.AllocateProducerIds;
 import dev.balsa.broker.controller.ControllerCommand.AlterTopic;
+import dev.balsa.broker.controller.ControllerCommand.Conditional;
 import dev.balsa.broker.controller.ControllerCommand.CreateInternalTopic;
 import dev.balsa.broker.controller.ControllerCommand.CreateTopic;
 import dev.balsa.broker.controller.ControllerCommand.DeleteTopic;
@@ -82,6 +83,10 @@ final class CommandEvaluator {
 
     private Decision decide(MetadataImage image, ControllerCommand command) throws FailureException {
         return switch (command) {
+            case Conditional conditional -> {
+                conditional.condition().check(image);
+                yield evaluate(image, conditional.command());
+            }
             case RegisterBroker register -> register(image, register.registration());
             case CreateTopic create -> createTopic(image, create);
             case CreateInternalTopic create -> createInternalTopic(image, create);

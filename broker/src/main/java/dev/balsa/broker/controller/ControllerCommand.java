@@ -1,6 +1,8 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
@@ -91,4 +93,14 @@ public sealed interface ControllerCommand {
     record AdvanceMoves(Set<Integer> metadataMembers) implements ControllerCommand {}
 
     record ChangeSecurity(SecurityRequest request) implements ControllerCommand {}
+
+    /** Tests the metadata as it is after all earlier commands, committed or not. Runs on the event loop. */
+    @FunctionalInterface
+    interface Condition {
+        /** @throws FailureException the error to reject the command with */
+        void check(MetadataImage image) throws FailureException;
+    }
+
+    /** Executes a command only if the condition holds. */
+    record Conditional(Condition condition, ControllerCommand command) implements ControllerCommand {}
 }

@@ -44,12 +44,6 @@ final class TopicWarnings {
         for (ReplicaId down : brokers.down()) {
             warnings.add("broker " + down.brokerId() + " is down: the topic is under-replicated until it returns");
         }
-        for (String other : before.topics().keySet()) {
-            if (TopicName.collides(other, topic.name())) {
-                warnings.add("the name differs from topic " + other
-                        + " only in '.' and '_', which collide in the names of metrics");
-            }
-        }
         return warnings;
     }
 }

@@ -1,10 +1,10 @@
 package dev.balsa.broker.grpc;
 
+import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.protocol.CallPrincipal;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.broker.security.Authenticator;
 import dev.balsa.broker.security.BrokerTls;
-import dev.balsa.broker.security.Login;
 import dev.balsa.broker.security.LoginSession;
 import dev.balsa.common.net.ChannelSecurity;
 import io.grpc.Attributes;
@@ -60,7 +60,7 @@ final class CallAuthentication implements ServerInterceptor {
             return next.startCall(call, headers);
         }
         LoginSession session = Objects.requireNonNull(call.getAttributes().get(SESSION));
-        CompletableFuture<Login> login = session.authenticate(headers.get(ChannelSecurity.AUTHORIZATION));
+        CompletableFuture<Principal> login = session.authenticate(headers.get(ChannelSecurity.AUTHORIZATION));
         headers.discardAll(ChannelSecurity.AUTHORIZATION);
         if (login.isDone()) {
             return start(login, call, headers, next);
@@ -71,7 +71,7 @@ final class CallAuthentication implements ServerInterceptor {
     }
 
     private <Q, R> ServerCall.Listener<Q> start(
-            CompletableFuture<Login> result, ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+            CompletableFuture<Principal> result, ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
         if (result.isCompletedExceptionally()) {
             Throwable error = GrpcErrors.toException(result.exceptionNow());
             call.close(
@@ -79,10 +79,10 @@ final class CallAuthentication implements ServerInterceptor {
                     Objects.requireNonNullElseGet(Status.trailersFromThrowable(error), Metadata::new));
             return new ServerCall.Listener<>() {};
         }
-        Login login = result.resultNow();
-        Context context = Context.current().withValue(CallPrincipal.KEY, login.principal());
+        Principal login = result.resultNow();
+        Context context = Context.current().withValue(CallPrincipal.KEY, login);
         boolean isUnary = call.getMethodDescriptor().getType() == MethodType.UNARY;
-        if (isUnary || login.expiresAtMs() == Login.NEVER) {
+        if (isUnary || login.expiresAtMs() == Principal.NEVER) {
             return Contexts.interceptCall(context, call, headers, next);
         }
         ExpiringCall<Q, R> expiring = new ExpiringCall<>(call);

@@ -1,6 +1,7 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.GroupApi;
 import dev.balsa.broker.api.OffsetApi;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
@@ -25,6 +26,7 @@ import dev.balsa.proto.v1.ListGroupsResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /** Adapts {@link GroupApi} to gRPC, and forwards requests to the group's coordinator. */
 final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
@@ -56,10 +58,12 @@ final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     public void groupHeartbeat(GroupHeartbeatRequest request, StreamObserver<GroupHeartbeatResponse> observer) {
         GrpcCall.serve(observer, call -> {
             identity.checkCluster(request.getClusterId());
-            GroupRequest.Heartbeat heartbeat = GroupMessages.heartbeat(request, call.clientHost(), api::topicName);
+            GroupRequest.Heartbeat heartbeat =
+                    GroupMessages.heartbeat(request, call.clientHost(), api.visibleTopicNames(call));
             long timeoutMs = GroupApi.heartbeatTimeoutMs(request.getMaxWaitMs());
             return api.heartbeat(call, heartbeat, request.getMaxWaitMs(), request.getSerializedSize())
-                    .thenApply(member -> GroupMessages.heartbeat(member, api::topicName))
+                    .thenCompose(member -> Futures.attempt(() -> CompletableFuture.completedFuture(
+                            GroupMessages.heartbeat(member, api.visibleTopicNames(call)))))
                     .exceptionallyCompose(error -> forwarder.followRedirect(
                             error,
                             GroupServiceGrpc.getGroupHeartbeatMethod(),

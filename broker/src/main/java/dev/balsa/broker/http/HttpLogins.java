@@ -33,8 +33,7 @@ final class HttpLogins {
         try {
             return ((LoginSession) connection.getAttribute(SESSION))
                     .authenticate(request.getHeaders().get(HttpHeader.AUTHORIZATION))
-                    .get(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                    .principal();
+                    .get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             throw Futures.failure(e.getCause()).toException();
         } catch (TimeoutException e) {

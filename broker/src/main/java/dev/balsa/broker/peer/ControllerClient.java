@@ -1,5 +1,6 @@
 package dev.balsa.broker.peer;
 
+import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.KnownLeaders;
@@ -145,9 +146,12 @@ public final class ControllerClient implements ControllerLink {
     }
 
     /** Creates a topic with the default settings unless it exists. Thread-safe. */
-    public CompletableFuture<Void> autoCreateTopic(String name) {
-        AutoCreateTopicRequest request =
-                AutoCreateTopicRequest.newBuilder().setName(name).build();
+    public CompletableFuture<Void> autoCreateTopic(Principal client, String name) {
+        AutoCreateTopicRequest request = AutoCreateTopicRequest.newBuilder()
+                .setName(name)
+                .setPrincipal(client.name())
+                .setCredentialId(client.credentialId())
+                .build();
         return call(
                         () -> local.autoCreateTopic(request, TIMEOUT_NANOS),
                         ControllerServiceGrpc.getAutoCreateTopicMethod(),

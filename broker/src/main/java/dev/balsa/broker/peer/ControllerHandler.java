@@ -1,5 +1,7 @@
 package dev.balsa.broker.peer;
 
+import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.api.AccessControl;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.controller.BrokerLiveness;
@@ -151,8 +153,10 @@ public final class ControllerHandler {
     }
 
     CompletableFuture<AutoCreateTopicResponse> autoCreateTopic(AutoCreateTopicRequest request, long timeoutNanos) {
+        var client = new Principal(request.getPrincipal(), request.getCredentialId());
+        var create = new CreateTopic(request.getName(), 0, 0, Map.of(), false);
         return controller
-                .submit(new CreateTopic(request.getName(), 0, 0, Map.of(), false), clock.nanos() + timeoutNanos)
+                .submit(AccessControl.onBehalfOf(client, create), clock.nanos() + timeoutNanos)
                 .thenApply(reply -> AutoCreateTopicResponse.getDefaultInstance())
                 .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof FailureException expected
                                 && expected.failure().reason() == ErrorReason.TOPIC_EXISTS

@@ -26,6 +26,8 @@ public record RelayClient(String clusterId, BrokerChannels channels, String prot
                 .setClusterId(clusterId)
                 .setProtocol(protocol)
                 .setPrincipal(context.principal().name())
+                .setCredentialId(context.principal().credentialId())
+                .setExpiresAtMs(context.principal().expiresAtMs())
                 .setClientHost(context.clientHost())
                 .setPayload(ByteString.copyFrom(request))
                 .build();

@@ -37,7 +37,10 @@ public final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
     @Override
     public void relay(RelayRequest request, StreamObserver<RelayResponse> observer) {
         var call = new RelayedCall(
-                new Principal(request.getPrincipal(), 0),
+                new Principal(
+                        request.getPrincipal(),
+                        request.getCredentialId(),
+                        request.hasExpiresAtMs() ? request.getExpiresAtMs() : Principal.NEVER),
                 request.getClientHost(),
                 Context.current(),
                 new MemoryAccount(memory, shares));
@@ -73,7 +76,7 @@ public final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
             implements RequestContext {
         @Override
         public String listener() {
-            return "peer";
+            return PEER_LISTENER;
         }
 
         @Override

@@ -26,6 +26,10 @@ public record CallOrigin(String host, String listener) {
     private static final Context.Key<CallOrigin> KEY = Context.keyWithDefault("origin", new CallOrigin("", "grpc"));
     private static final Metadata.Key<byte[]> PRINCIPAL =
             Metadata.Key.of("balsa-principal-bin", Metadata.BINARY_BYTE_MARSHALLER);
+    private static final Metadata.Key<String> CREDENTIAL_ID =
+            Metadata.Key.of("balsa-credential-id", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> EXPIRES_AT_MS =
+            Metadata.Key.of("balsa-expires-at-ms", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<String> HOST =
             Metadata.Key.of("balsa-client-host", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -55,10 +59,9 @@ public record CallOrigin(String host, String listener) {
             @Override
             public <Q, R> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-                byte[] name = headers.get(PRINCIPAL);
-                Principal principal =
-                        name == null ? Principal.ANONYMOUS : new Principal(new String(name, StandardCharsets.UTF_8), 0);
-                CallOrigin origin = new CallOrigin(Objects.requireNonNullElse(headers.get(HOST), ""), "peer");
+                Principal principal = principal(headers);
+                CallOrigin origin =
+                        new CallOrigin(Objects.requireNonNullElse(headers.get(HOST), ""), RequestContext.PEER_LISTENER);
                 return Contexts.interceptCall(
                         Context.current().withValues(KEY, origin, CallPrincipal.KEY, principal), call, headers, next);
             }
@@ -69,8 +72,23 @@ public record CallOrigin(String host, String listener) {
     public static Channel onBehalfOf(RequestContext client, Channel channel) {
         Metadata headers = new Metadata();
         headers.put(PRINCIPAL, client.principal().name().getBytes(StandardCharsets.UTF_8));
+        headers.put(CREDENTIAL_ID, Long.toString(client.principal().credentialId()));
+        headers.put(EXPIRES_AT_MS, Long.toString(client.principal().expiresAtMs()));
         headers.put(HOST, client.clientHost());
         return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    /** A broker of an older version sends only the name. */
+    private static Principal principal(Metadata headers) {
+        byte[] name = headers.get(PRINCIPAL);
+        String credentialId = headers.get(CREDENTIAL_ID);
+        String expiresAtMs = headers.get(EXPIRES_AT_MS);
+        return name == null
+                ? Principal.ANONYMOUS
+                : new Principal(
+                        new String(name, StandardCharsets.UTF_8),
+                        credentialId == null ? 0 : Long.parseLong(credentialId),
+                        expiresAtMs == null ? Principal.NEVER : Long.parseLong(expiresAtMs));
     }
 
     private static String remoteHost(ServerCall<?, ?> call) {

@@ -32,7 +32,7 @@ public final class Authenticator {
 
     @FunctionalInterface
     private interface Check {
-        Login run() throws FailureException;
+        Principal run() throws FailureException;
     }
 
     private static final String CERTIFICATE_PREFIX = "certificate:";
@@ -105,16 +105,16 @@ public final class Authenticator {
     }
 
     /** Whether a login still stands: its token has not expired, and its password has not been changed or deleted. */
-    public boolean isCurrent(Login login) {
-        return remainingMs(login) > 0 && users.isCurrent(login.principal());
+    public boolean isCurrent(Principal login) {
+        return remainingMs(login) > 0 && users.isCurrent(login);
     }
 
     /** The time until a login expires. */
-    public long remainingMs(Login login) {
-        return login.expiresAtMs() == Login.NEVER ? Long.MAX_VALUE : login.expiresAtMs() - clock.millis();
+    public long remainingMs(Principal login) {
+        return login.expiresAtMs() == Principal.NEVER ? Long.MAX_VALUE : login.expiresAtMs() - clock.millis();
     }
 
-    CompletableFuture<Login> authenticate(Client client, @Nullable String authorization) {
+    CompletableFuture<Principal> authenticate(Client client, @Nullable String authorization) {
         if (authorization != null && isEnabled()) {
             Credentials credentials = Credentials.parse(authorization);
             Executor worker = credentials instanceof Credentials.Token ? workers.tokens() : workers.passwords();
@@ -129,14 +129,14 @@ public final class Authenticator {
             return attempt(client, name, Runnable::run, () -> verify(tls, client));
         }
         return accepts(AuthenticationMethod.ANONYMOUS)
-                ? CompletableFuture.completedFuture(Login.of(Principal.ANONYMOUS))
+                ? CompletableFuture.completedFuture(Principal.ANONYMOUS)
                 : CompletableFuture.failedFuture(
                         Failure.of(ErrorReason.CREDENTIALS_MISSING, "no credentials were sent; " + accepted())
                                 .toException());
     }
 
-    private CompletableFuture<Login> attempt(Client client, String user, Executor worker, Check check) {
-        CompletableFuture<Login> login = new CompletableFuture<>();
+    private CompletableFuture<Principal> attempt(Client client, String user, Executor worker, Check check) {
+        CompletableFuture<Principal> login = new CompletableFuture<>();
         try {
             throttle.check(client.host(), user);
             worker.execute(() -> {
@@ -159,7 +159,7 @@ public final class Authenticator {
         return login;
     }
 
-    private Login recordingFailure(Client client, String user, Check check) throws FailureException {
+    private Principal recordingFailure(Client client, String user, Check check) throws FailureException {
         try {
             return check.run();
         } catch (FailureException e) {
@@ -175,7 +175,7 @@ public final class Authenticator {
         }
     }
 
-    private Login verify(Credentials credentials) throws FailureException {
+    private Principal verify(Credentials credentials) throws FailureException {
         return switch (credentials) {
             case Credentials.Password(String user, String password)
             when accepts(AuthenticationMethod.PASSWORD) -> {
@@ -183,12 +183,12 @@ public final class Authenticator {
                 if (principal == null) {
                     throw invalid("the user name or password is wrong");
                 }
-                yield Login.of(principal);
+                yield principal;
             }
             case Credentials.Token(String text)
             when tokens != null -> {
                 TokenVerifier.Token token = tokens.verify(text);
-                yield new Login(principal(token.user()), token.expiresAtMs());
+                yield principal(token.user()).expiringAt(token.expiresAtMs());
             }
             case Credentials.Malformed() ->
                 throw invalid("the authorization header must be 'Basic base64(user:password)' or 'Bearer token'");
@@ -196,7 +196,7 @@ public final class Authenticator {
         };
     }
 
-    private static Login verify(BrokerTls tls, Client client) throws FailureException {
+    private static Principal verify(BrokerTls tls, Client client) throws FailureException {
         try {
             tls.validateClient(client.chain());
         } catch (CertificateException e) {
@@ -207,7 +207,7 @@ public final class Authenticator {
                             "the client certificate " + Printable.of(HandshakeErrors.describeCertificate(e)))
                     .toException();
         }
-        return Login.of(principal(CommonName.of(client.chain().getFirst())));
+        return principal(CommonName.of(client.chain().getFirst()));
     }
 
     private static Principal principal(String user) throws FailureException {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.security;
 
+import dev.balsa.broker.access.Principal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -23,7 +24,7 @@ public final class LoginSession {
     private final Authenticator authenticator;
     private final Authenticator.Client client;
     /** By the digest of the header, which keeps no secret in memory and reveals none through lookup times. */
-    private final Map<ByteBuffer, CompletableFuture<Login>> logins = new HashMap<>();
+    private final Map<ByteBuffer, CompletableFuture<Principal>> logins = new HashMap<>();
 
     LoginSession(Authenticator authenticator, Authenticator.Client client) {
         this.authenticator = authenticator;
@@ -36,9 +37,9 @@ public final class LoginSession {
      * @param authorization the value of the {@code authorization} header, which takes precedence over a certificate
      * @return fails with a {@link dev.balsa.broker.error.FailureException}
      */
-    public synchronized CompletableFuture<Login> authenticate(@Nullable String authorization) {
+    public synchronized CompletableFuture<Principal> authenticate(@Nullable String authorization) {
         ByteBuffer key = authorization == null ? NO_HEADER : digest(authorization);
-        CompletableFuture<Login> login = logins.get(key);
+        CompletableFuture<Principal> login = logins.get(key);
         if (login == null || isStale(login)) {
             if (logins.size() >= MAX_LOGINS) {
                 logins.clear();
@@ -49,7 +50,7 @@ public final class LoginSession {
         return login;
     }
 
-    private boolean isStale(CompletableFuture<Login> login) {
+    private boolean isStale(CompletableFuture<Principal> login) {
         return login.isDone() && (login.isCompletedExceptionally() || !authenticator.isCurrent(login.resultNow()));
     }
 

@@ -71,6 +71,7 @@ record ApplicationLayer(
                 control.session::isReady,
                 AuditLog.toLogger(clock),
                 clock,
+                context.wallClock(),
                 threads::runUnlessStopped);
         metadata.listen(access);
         var quotas = new Quotas(metadata, clock, threads::scheduleUnlessStopped);

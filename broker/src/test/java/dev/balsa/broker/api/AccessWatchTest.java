@@ -19,6 +19,8 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.testing.TestContext;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -41,6 +43,7 @@ class AccessWatchTest {
             () -> isCaughtUp,
             new AuditLog(_ -> {}, () -> 0),
             () -> nanos,
+            InstantSource.fixed(Instant.EPOCH),
             Runnable::run);
 
     @BeforeEach
@@ -81,6 +84,13 @@ class AccessWatchTest {
                 .isRetriable());
         nanos += TimeUnit.SECONDS.toNanos(30);
         MAY_READ.verify(control.of(new TestContext()));
+    }
+
+    @Test
+    void aForwardedTokenExpiresByThisBrokersClock() throws FailureException {
+        Principal user = Principal.user("a");
+        MAY_READ.verify(control.of(TestContext.forwarded(user.expiringAt(1))));
+        assertThrows(FailureException.class, () -> control.of(TestContext.forwarded(user.expiringAt(0))));
     }
 
     private void change(SecurityEntry entry, boolean isRemoved) {

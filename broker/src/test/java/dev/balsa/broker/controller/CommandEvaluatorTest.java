@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.access.ScramCredential;
+import dev.balsa.broker.access.ScramMechanism;
+import dev.balsa.broker.api.AccessControl;
 import dev.balsa.broker.controller.ControllerCommand.AddPartitions;
 import dev.balsa.broker.controller.ControllerCommand.AllocateProducerIds;
 import dev.balsa.broker.controller.ControllerCommand.AlterTopic;
@@ -19,9 +22,11 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.raft.GroupId;
@@ -472,5 +477,26 @@ class CommandEvaluatorTest {
         return requireNonNull(image.topic(topic)).partitions().stream()
                 .map(PartitionImage::brokers)
                 .toList();
+    }
+
+    @Test
+    void commandIsRejectedIfAnEarlierOneHasDeletedItsUser() throws FailureException {
+        image = new ImageBuilder(image)
+                .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.SECURITY))
+                .image();
+        List<ScramCredential> password = ScramCredential.ofPassword("password", this::nextId);
+        var set = new ControllerCommand.ChangeSecurity(new SecurityRequest.AlterUser("ops", password, Set.of()));
+        ControllerCommand own = AccessControl.onBehalfOf(password.getFirst().principal("ops"), set);
+        execute(set);
+        execute(own);
+
+        execute(new ControllerCommand.ChangeSecurity(
+                new SecurityRequest.AlterUser("ops", List.of(), Set.of(ScramMechanism.values()))));
+
+        assertEquals(
+                ErrorReason.CREDENTIALS_INVALID,
+                assertThrows(FailureException.class, () -> execute(own))
+                        .failure()
+                        .reason());
     }
 }

@@ -59,8 +59,8 @@ class AuthenticatorTest implements UserDirectory {
     @Test
     void aPasswordIsHashedOnAWorkerAndOncePerConnection() {
         LoginSession session = session(HOST);
-        CompletableFuture<Login> first = session.authenticate(basic("alice", password));
-        CompletableFuture<Login> second = session.authenticate(basic("alice", password));
+        CompletableFuture<Principal> first = session.authenticate(basic("alice", password));
+        CompletableFuture<Principal> second = session.authenticate(basic("alice", password));
         assertFalse(first.isDone());
         assertEquals("User:alice", outcome(first));
         assertEquals("User:alice", outcome(second));
@@ -84,7 +84,7 @@ class AuthenticatorTest implements UserDirectory {
     void parallelGuessesAreLimitedPerHostAndUser() {
         LoginSession established = session(HOST);
         assertEquals("User:alice", outcome(established.authenticate(basic("alice", password))));
-        List<CompletableFuture<Login>> guesses = Stream.generate(
+        List<CompletableFuture<Principal>> guesses = Stream.generate(
                         () -> session(HOST).authenticate(basic("alice", "guess")))
                 .limit(50)
                 .toList();
@@ -210,7 +210,7 @@ class AuthenticatorTest implements UserDirectory {
     }
 
     /** Runs the workers, and returns the principal or the reason. */
-    private String outcome(CompletableFuture<Login> login) {
+    private String outcome(CompletableFuture<Principal> login) {
         while (!work.isEmpty()) {
             work.remove().run();
         }
@@ -219,7 +219,7 @@ class AuthenticatorTest implements UserDirectory {
                         .failure()
                         .reason()
                         .name()
-                : login.resultNow().principal().name();
+                : login.resultNow().name();
     }
 
     private JWTClaimsSet.Builder claims() {

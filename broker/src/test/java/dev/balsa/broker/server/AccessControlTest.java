@@ -39,11 +39,14 @@ import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.serialization.ByteArrayDeserializer;
 import dev.balsa.client.serialization.ByteArraySerializer;
+import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.FetchedData;
+import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import io.grpc.Metadata;
 import java.nio.file.Path;
@@ -195,6 +198,77 @@ class AccessControlTest {
                 cluster.call(1, "writer", ProduceServiceGrpc.getProduceMethod(), write("new-1", 1))
                         .errors()));
         assertNull(cluster.brokers().broker(1).image().topic("new-2"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"deleted", "changed"})
+    void theControllerRejectsARevokedPasswordThatAStaleBrokerForwards(String change) {
+        String user = "stale-" + change;
+        cluster.addUser(
+                user,
+                List.of(
+                        AclBinding.allow(
+                                "User:" + user, Operation.ALTER, ResourceType.CLUSTER, AclBinding.CLUSTER_NAME),
+                        topic(user, ALL, user)));
+        int controller = cluster.call(1, ADMIN, MetadataServiceGrpc.getGetMetadataMethod(), "")
+                .response()
+                .getControllerId();
+        int stale = controller % BROKERS.size() + 1;
+        String fault = "fault {drop_messages {peers: " + controller + " percent: 100}} lease_ms: 60000";
+        cluster.call(stale, ADMIN, FaultServiceGrpc.getInjectFaultMethod(), fault)
+                .response();
+        try {
+            String name = "name: '" + user + "'";
+            var revocation = change.equals("deleted")
+                    ? cluster.call(controller, ADMIN, SecurityServiceGrpc.getDeleteUserMethod(), name)
+                    : cluster.call(
+                            controller, ADMIN, SecurityServiceGrpc.getSetUserMethod(), name + " password: 'another'");
+            assertEquals(Set.of(), revocation.errors());
+
+            cluster.call(stale, user, MetadataServiceGrpc.getGetMetadataMethod(), "")
+                    .response();
+            assertEquals(
+                    Set.of("CREDENTIALS_INVALID"),
+                    cluster.call(stale, user, SecurityServiceGrpc.getSetUserMethod(), name + " password: 'back again'")
+                            .errors());
+            cluster.call(stale, user, ProduceServiceGrpc.getProduceMethod(), write(user, 1))
+                    .errors();
+            assertNull(cluster.brokers().broker(controller).image().topic(user));
+        } finally {
+            cluster.call(stale, ADMIN, FaultServiceGrpc.getHealFaultsMethod(), "")
+                    .response();
+            cluster.awaitPropagation();
+        }
+    }
+
+    @Test
+    void errorsAndWarningsRevealNoTopicThatThePrincipalMayNotDescribe() {
+        cluster.admin().createTopic(new NewTopic("hidden.topic", 1, 0));
+        cluster.addUser("prober", List.of(group("prober", READ, "probed"), topic("prober", CREATE, "hidden_topic")));
+        UUID id = cluster.brokers().broker(1).image().topic("hidden.topic").id();
+        var heartbeat = GroupServiceGrpc.getGroupHeartbeatMethod();
+        String member = "group: 'probed' member_id: 'm' ";
+        String join = member + "subscription {topics: 'hidden.topic'}";
+        eventually(() ->
+                assertEquals(Set.of(), cluster.call(1, ADMIN, heartbeat, join).errors()));
+        long epoch = cluster.call(1, ADMIN, heartbeat, join).response().getMemberEpoch();
+
+        var commit = cluster.call(
+                1,
+                "prober",
+                OffsetServiceGrpc.getCommitOffsetsMethod(),
+                "group: 'probed' offsets {target {} topic_id: '" + id + "'}");
+        String owned = " owned {topics {topic: 'guess' topic_id: '" + id + "'}}";
+        var foreignMember = cluster.call(1, "prober", heartbeat, member + "member_epoch: " + epoch + owned);
+        for (RecordedCall<?, ?> call : List.of(commit, foreignMember)) {
+            assertEquals(Set.of("TOPIC_AUTHORIZATION_FAILED"), call.errors());
+            assertFalse(call.text().contains("hidden.topic"), call.text());
+        }
+        var create = TopicServiceGrpc.getCreateTopicMethod();
+        String similar = "name: 'hidden_topic' validate_only: true";
+        assertTrue(cluster.call(1, ADMIN, create, similar).response().toString().contains("hidden.topic"));
+        assertFalse(
+                cluster.call(1, "prober", create, similar).response().toString().contains("hidden.topic"));
     }
 
     @Test

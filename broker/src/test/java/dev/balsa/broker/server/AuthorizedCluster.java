@@ -53,6 +53,7 @@ final class AuthorizedCluster implements AutoCloseable {
                 .option("authentication.methods", "password,anonymous")
                 .option("authorization.enable", "true")
                 .option("bootstrap.admin.password.file", password.toString())
+                .option("fault.injection.enable", "true")
                 .option("auto.create.topics.enable", "true")
                 .option("offsets.topic.num.partitions", "3")
                 .option("transaction.state.log.num.partitions", "3");

@@ -28,6 +28,7 @@ final class RecordedCall<Q, R> {
     private final ClientCall<Q, R> call;
     private final List<R> responses = new CopyOnWriteArrayList<>();
     private final CompletableFuture<String> end = new CompletableFuture<>();
+    private volatile String description = "";
     private volatile Consumer<R> listener = _ -> {};
 
     RecordedCall(Channel channel, MethodDescriptor<Q, R> method, Metadata headers) {
@@ -43,6 +44,7 @@ final class RecordedCall<Q, R> {
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
+                        description = String.valueOf(status.getDescription());
                         end.complete(
                                 status.isOk()
                                         ? ""
@@ -90,6 +92,12 @@ final class RecordedCall<Q, R> {
         Set<String> reasons = new TreeSet<>(end.join().isEmpty() ? Set.of() : Set.of(end.join()));
         responses.forEach(response -> collectErrors(response, reasons));
         return reasons;
+    }
+
+    /** Waits for the end of the call, and returns its responses and its error message. */
+    String text() {
+        end.join();
+        return responses + description;
     }
 
     private static void collectErrors(Object value, Set<String> reasons) {

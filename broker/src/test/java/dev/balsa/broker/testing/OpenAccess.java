@@ -4,6 +4,8 @@ import dev.balsa.broker.access.AuditLog;
 import dev.balsa.broker.api.AccessControl;
 import dev.balsa.broker.api.Quotas;
 import dev.balsa.broker.metadata.MetadataImage;
+import java.time.Instant;
+import java.time.InstantSource;
 
 /** The access control and quotas of a broker without any security. */
 public final class OpenAccess {
@@ -16,6 +18,7 @@ public final class OpenAccess {
                 () -> true,
                 new AuditLog(_ -> {}, () -> 0),
                 () -> 0,
+                InstantSource.fixed(Instant.EPOCH),
                 Runnable::run);
     }
 

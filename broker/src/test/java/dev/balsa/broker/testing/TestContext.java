@@ -10,6 +10,8 @@ public final class TestContext implements RequestContext {
     private final MemoryAccount memory;
     private Runnable cancelHandler = () -> {};
     private boolean isCancelled;
+    private Principal principal = Principal.ANONYMOUS;
+    private String listener = "test";
 
     public TestContext() {
         this(ClientMemory.withDefaults());
@@ -19,6 +21,14 @@ public final class TestContext implements RequestContext {
         this.memory = new MemoryAccount(budgets, new ClientMemory.Shares());
     }
 
+    /** A request that another broker has forwarded. */
+    public static TestContext forwarded(Principal principal) {
+        TestContext context = new TestContext();
+        context.principal = principal;
+        context.listener = PEER_LISTENER;
+        return context;
+    }
+
     public void cancel() {
         isCancelled = true;
         cancelHandler.run();
@@ -26,12 +36,12 @@ public final class TestContext implements RequestContext {
 
     @Override
     public Principal principal() {
-        return Principal.ANONYMOUS;
+        return principal;
     }
 
     @Override
     public String listener() {
-        return "test";
+        return listener;
     }
 
     @Override

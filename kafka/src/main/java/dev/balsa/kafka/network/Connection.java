@@ -34,6 +34,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private static final int MAX_PIPELINED_REQUESTS = 32;
     private static final int MAX_PIPELINED_BYTES = 4 << 20;
     private static final long RETRY_MS = 20;
+    private static final String TOKEN_EXPIRED = "its token has expired";
     private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long LOGIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
     /** Kafka's default for {@code connections.max.idle.ms}. */
@@ -97,13 +98,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Closes the connection if it is idle, or keeps scarce memory without making progress. */
+    /** Closes the connection if its token has expired, it is idle, or it keeps scarce memory without making progress. */
     void checkTimeouts() {
         long nowNanos = System.nanoTime();
         long quietNanos = nowNanos - lastProgressNanos;
         boolean isHeldUp = unwrittenResponses > 0 || isOverQuota();
         long stalledNanos = Math.max(frames.stalledNanos(nowNanos), isHeldUp ? quietNanos : 0);
-        if (stalledNanos > STALL_TIMEOUT_NANOS
+        if (login.hasExpired()) {
+            close(TOKEN_EXPIRED);
+        } else if (stalledNanos > STALL_TIMEOUT_NANOS
                 && (isScarce(ports.memory().requests())
                         || isScarce(ports.memory().responses()))) {
             close("it has been stalled or over its quota for 10 s while memory is scarce");
@@ -270,6 +273,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private boolean write(Exchange exchange) {
         ChannelFuture written = null;
         try {
+            // A fetch that was waiting may hold records from after the expiry. A write must still be acknowledged.
+            if (exchange.key() == ApiKeys.FETCH && login.hasExpired()) {
+                close(TOKEN_EXPIRED);
+            }
             if (!disconnected && !discarding) {
                 for (ByteBuf chunk : exchange.encode(channel.alloc())) {
                     written = channel.write(chunk);

@@ -8,7 +8,6 @@ import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.Authenticator;
-import dev.balsa.broker.security.Login;
 import dev.balsa.broker.security.LoginSession;
 import dev.balsa.kafka.protocol.KafkaConnection;
 import java.security.cert.X509Certificate;
@@ -36,7 +35,7 @@ public final class ConnectionLogin {
     private final AccessControl users;
     private final KafkaConnection connection;
     private final Supplier<List<X509Certificate>> certificates;
-    private volatile @Nullable Login login;
+    private volatile @Nullable Principal login;
     private @Nullable SaslExchange exchange;
     private boolean hasRawTokens;
     private @Nullable String rejection;
@@ -55,16 +54,22 @@ public final class ConnectionLogin {
 
     /** @throws IllegalStateException before {@link #require} has passed */
     public Principal principal() {
-        Login current = login;
+        Principal current = login;
         if (current == null) {
             throw new IllegalStateException("the connection is not authenticated");
         }
-        return current.principal();
+        return current;
     }
 
     /** Whether the client may be anyone. */
     public boolean isPending() {
         return login == null && authenticator.isEnabled();
+    }
+
+    /** Whether the connection's token has expired, and was not renewed in time. */
+    public boolean hasExpired() {
+        Principal current = login;
+        return current != null && authenticator.remainingMs(current) <= 0;
     }
 
     /** Whether the next frame is a bare SASL token, as after version 0 of the handshake. */
@@ -86,7 +91,7 @@ public final class ConnectionLogin {
 
     /** @throws AuthenticationException unless the connection has a valid login, or gets one without SASL */
     public void require() {
-        Login current = login;
+        Principal current = login;
         if (current == null && exchange == null) {
             login = withoutSasl();
         } else if (current == null) {
@@ -96,9 +101,9 @@ public final class ConnectionLogin {
         }
     }
 
-    private Login withoutSasl() {
+    private Principal withoutSasl() {
         // Without a header, the authenticator decides on the calling thread.
-        CompletableFuture<Login> result = newSession().authenticate(null);
+        CompletableFuture<Principal> result = newSession().authenticate(null);
         if (result.isCompletedExceptionally()) {
             throw new AuthenticationException(
                     Futures.failure(result.exceptionNow()).message());
@@ -153,19 +158,19 @@ public final class ConnectionLogin {
 
     private SaslAuthenticateResponseData advance(SaslExchange.Step step) {
         var response = new SaslAuthenticateResponseData().setErrorMessage(null).setAuthBytes(step.challenge());
-        Login next = step.login();
+        Principal next = step.login();
         if (next == null) {
             return response;
         }
-        Login previous = login;
+        Principal previous = login;
         if (previous != null
-                && !previous.principal().name().equals(next.principal().name())) {
+                && !previous.name().equals(next.name())) {
             return reject(Errors.SASL_AUTHENTICATION_FAILED, "a connection cannot change its user; open a new one");
         }
         login = next;
         exchange = null;
         return response.setSessionLifetimeMs(
-                next.expiresAtMs() == Login.NEVER ? 0 : Math.max(1, next.expiresAtMs() - System.currentTimeMillis()));
+                next.expiresAtMs() == Principal.NEVER ? 0 : Math.max(1, authenticator.remainingMs(next)));
     }
 
     private SaslAuthenticateResponseData fail(Failure failure) {

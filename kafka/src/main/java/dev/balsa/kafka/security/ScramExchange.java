@@ -1,5 +1,6 @@
 package dev.balsa.kafka.security;
 
+import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.access.ScramCredential;
 import dev.balsa.broker.access.ScramMechanism;
 import dev.balsa.broker.api.AccessControl;
@@ -7,7 +8,6 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.security.Login;
 import dev.balsa.broker.security.LoginThrottle;
 import java.security.NoSuchAlgorithmException;
 import java.util.Map;
@@ -86,9 +86,8 @@ final class ScramExchange implements SaslExchange {
         } catch (SaslException | AuthenticationException | IllegalArgumentException e) {
             throw lookupFailure == null ? rejected(e) : lookupFailure;
         }
-        Login login = server.isComplete()
-                ? new Login(Objects.requireNonNull(credential).principal(user), Login.NEVER)
-                : null;
+        Principal login =
+                server.isComplete() ? Objects.requireNonNull(credential).principal(user) : null;
         return CompletableFuture.completedFuture(new Step(challenge, login));
     }
 
