@@ -67,6 +67,11 @@ public final class KnownLeaders implements LeaderLookup {
         return leader;
     }
 
+    /** Whether this broker has a connection to the other. */
+    boolean isReachable(int brokerId) {
+        return isReachable.test(brokerId);
+    }
+
     /** A number that grows after every change of a group's known leader, other than by its broker's death. */
     public long version() {
         return leaderships.version();

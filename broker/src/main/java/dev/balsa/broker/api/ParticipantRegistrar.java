@@ -5,11 +5,13 @@ import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.transaction.TransactionIdentity;
 import dev.balsa.broker.transaction.TransactionRegistrar;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -22,9 +24,12 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
 
     private final TransactionRouter router;
     private final TransactionPeers peers;
+    private final Intermediaries intermediaries;
     private final MonotonicClock clock;
 
-    public ParticipantRegistrar(TransactionRouter router, TransactionPeers peers, MonotonicClock clock) {
+    public ParticipantRegistrar(
+            TransactionRouter router, TransactionPeers peers, Intermediaries intermediaries, MonotonicClock clock) {
+        this.intermediaries = intermediaries;
         this.router = router;
         this.peers = peers;
         this.clock = clock;
@@ -34,9 +39,44 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
     public CompletableFuture<Long> register(TransactionIdentity transaction, List<GroupId> participants) {
         return registerLocally(transaction, participants, TIMEOUT_NANOS)
                 .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof RedirectException redirect
-                        ? peers.register(redirect.brokerId(), transaction, participants, TIMEOUT_NANOS)
-                        : CompletableFuture.failedFuture(thrown))
+                        ? registerAt(redirect.brokerId(), transaction, participants)
+                        : retryIndirectly(thrown, LeaderAddress.UNKNOWN_ID, transaction, participants))
                 .exceptionallyCompose(thrown -> Futures.failed(forWrite(Futures.failure(thrown))));
+    }
+
+    /** Registers the participants of a broker that cannot reach the coordinator. */
+    public CompletableFuture<Long> relay(TransactionIdentity transaction, List<GroupId> participants) {
+        return registerLocally(transaction, participants, TIMEOUT_NANOS)
+                .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof RedirectException redirect
+                        ? peers.register(redirect.brokerId(), transaction, participants, false, TIMEOUT_NANOS)
+                        : CompletableFuture.failedFuture(thrown));
+    }
+
+    private CompletableFuture<Long> registerAt(
+            int coordinatorId, TransactionIdentity transaction, List<GroupId> participants) {
+        OptionalInt via = intermediaries.ifUnreachable(coordinatorId);
+        return via.isPresent()
+                ? peers.register(via.getAsInt(), transaction, participants, true, TIMEOUT_NANOS)
+                : peers.register(coordinatorId, transaction, participants, false, TIMEOUT_NANOS)
+                        .exceptionallyCompose(
+                                thrown -> retryIndirectly(thrown, coordinatorId, transaction, participants));
+    }
+
+    /** A former coordinator that has responded can pass the request on to a successor that this broker cannot hear. */
+    private CompletableFuture<Long> retryIndirectly(
+            Throwable thrown, int triedId, TransactionIdentity transaction, List<GroupId> participants) {
+        ErrorReason reason = Futures.failure(thrown).reason();
+        OptionalInt via = isDecision(reason)
+                ? OptionalInt.empty()
+                : intermediaries.next(reason == ErrorReason.NOT_COORDINATOR ? LeaderAddress.UNKNOWN_ID : triedId);
+        return via.isPresent()
+                ? peers.register(via.getAsInt(), transaction, participants, true, TIMEOUT_NANOS)
+                : CompletableFuture.failedFuture(thrown);
+    }
+
+    /** Whether the coordinator itself has rejected the registration. */
+    private static boolean isDecision(ErrorReason reason) {
+        return reason == ErrorReason.THROTTLED || (!reason.isRetriable() && reason.isDefinite());
     }
 
     /** Serves a registration if this broker coordinates the transaction, and returns the transaction number. */
@@ -55,7 +95,7 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
     /** The write is not appended whatever became of its registration, and the coordinator is no leader hint for it. */
     private static Failure forWrite(Failure failure) {
         ErrorReason reason = failure.reason();
-        if (reason == ErrorReason.THROTTLED || (!reason.isRetriable() && reason.isDefinite())) {
+        if (isDecision(reason)) {
             return Failure.of(reason, failure.message()).withRetryAfterMs(failure.retryAfterMs());
         }
         return Failure.of(

@@ -38,10 +38,11 @@ public record TransactionClient(String clusterId, BrokerChannels peers, BrokerCh
         implements TransactionPeers {
     @Override
     public CompletableFuture<Long> register(
-            int brokerId, TransactionIdentity transaction, List<GroupId> participants, long timeoutNanos) {
+            int brokerId, TransactionIdentity transaction, List<GroupId> participants, boolean relay, long timeoutNanos) {
         RegisterParticipantsRequest.Builder request = RegisterParticipantsRequest.newBuilder()
                 .setClusterId(clusterId)
-                .setTransaction(TransactionMessages.message(transaction));
+                .setTransaction(TransactionMessages.message(transaction))
+                .setRelay(relay);
         participants.forEach(participant -> request.addParticipants(participant.value()));
         return peers.call(
                         brokerId,
@@ -53,8 +54,9 @@ public record TransactionClient(String clusterId, BrokerChannels peers, BrokerCh
 
     @Override
     public CompletableFuture<List<Optional<Failure>>> writeMarkers(
-            int brokerId, List<MarkerSender.Delivery> deliveries, long timeoutNanos) {
-        WriteMarkersRequest.Builder request = WriteMarkersRequest.newBuilder().setClusterId(clusterId);
+            int brokerId, List<MarkerSender.Delivery> deliveries, boolean relay, long timeoutNanos) {
+        WriteMarkersRequest.Builder request =
+                WriteMarkersRequest.newBuilder().setClusterId(clusterId).setRelay(relay);
         for (MarkerSender.Delivery delivery : deliveries) {
             TransactionMarker marker = delivery.marker();
             request.addMarkers(MarkerWrite.newBuilder()

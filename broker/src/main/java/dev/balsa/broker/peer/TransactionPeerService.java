@@ -9,6 +9,7 @@ import dev.balsa.broker.coordinator.transaction.MarkerSender;
 import dev.balsa.broker.protocol.GrpcErrors;
 import dev.balsa.broker.protocol.TransactionMessages;
 import dev.balsa.broker.protocol.UnaryCalls;
+import dev.balsa.broker.transaction.TransactionIdentity;
 import dev.balsa.broker.transaction.TransactionMarker;
 import dev.balsa.proto.internal.v1.FindUnfinishedRequest;
 import dev.balsa.proto.internal.v1.FindUnfinishedResponse;
@@ -51,14 +52,13 @@ public final class TransactionPeerService extends TransactionPeerServiceGrpc.Tra
             identity.checkCluster(request.getClusterId());
             List<GroupId> participants =
                     request.getParticipantsList().stream().map(GroupId::new).toList();
-            return registrar
-                    .registerLocally(
-                            TransactionMessages.identity(request.getTransaction()),
-                            participants,
-                            UnaryCalls.timeoutNanos())
-                    .thenApply(number -> RegisterParticipantsResponse.newBuilder()
-                            .setTransactionNumber(number)
-                            .build());
+            TransactionIdentity transaction = TransactionMessages.identity(request.getTransaction());
+            CompletableFuture<Long> registered = request.getRelay()
+                    ? registrar.relay(transaction, participants)
+                    : registrar.registerLocally(transaction, participants, UnaryCalls.timeoutNanos());
+            return registered.thenApply(number -> RegisterParticipantsResponse.newBuilder()
+                    .setTransactionNumber(number)
+                    .build());
         }));
     }
 
@@ -66,8 +66,14 @@ public final class TransactionPeerService extends TransactionPeerServiceGrpc.Tra
     public void writeMarkers(WriteMarkersRequest request, StreamObserver<WriteMarkersResponse> observer) {
         UnaryCalls.respond(observer, Futures.attempt(() -> {
             identity.checkCluster(request.getClusterId());
+            List<MarkerSender.Delivery> deliveries = request.getMarkersList().stream()
+                    .map(TransactionPeerService::delivery)
+                    .toList();
+            List<CompletableFuture<Void>> written = request.getRelay()
+                    ? markers.relay(deliveries)
+                    : deliveries.stream().map(markers::writeLocally).toList();
             return Futures.all(
-                            request.getMarkersList().stream().map(this::write).toList())
+                            written.stream().map(TransactionPeerService::result).toList())
                     .thenApply(results -> WriteMarkersResponse.newBuilder()
                             .addAllResults(results)
                             .build());
@@ -96,18 +102,21 @@ public final class TransactionPeerService extends TransactionPeerServiceGrpc.Tra
         return response.build();
     }
 
-    private CompletableFuture<MarkerResult> write(MarkerWrite message) {
+    private static MarkerSender.Delivery delivery(MarkerWrite message) {
         TransactionMarker marker = new TransactionMarker(
                 message.getProducerId(),
                 (short) message.getProducerEpoch(),
                 message.getTransactionNumber(),
                 message.getCommit(),
                 message.getFencesEpoch());
-        return markers.writeLocally(new MarkerSender.Delivery(new GroupId(message.getParticipant()), marker))
-                .handle((_, thrown) -> thrown == null
-                        ? MarkerResult.getDefaultInstance()
-                        : MarkerResult.newBuilder()
-                                .setError(GrpcErrors.toPartitionError(Futures.failure(thrown)))
-                                .build());
+        return new MarkerSender.Delivery(new GroupId(message.getParticipant()), marker);
+    }
+
+    private static CompletableFuture<MarkerResult> result(CompletableFuture<Void> written) {
+        return written.handle((_, thrown) -> thrown == null
+                ? MarkerResult.getDefaultInstance()
+                : MarkerResult.newBuilder()
+                        .setError(GrpcErrors.toPartitionError(Futures.failure(thrown)))
+                        .build());
     }
 }

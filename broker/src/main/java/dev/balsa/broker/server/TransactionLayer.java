@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.AccessControl;
+import dev.balsa.broker.api.Intermediaries;
 import dev.balsa.broker.api.InternalTopic;
 import dev.balsa.broker.api.MarkerRouter;
 import dev.balsa.broker.api.OrphanedTransactions;
@@ -41,9 +42,10 @@ record TransactionLayer(
                 context.identity().clusterId(), control.peerChannels, control.forwarding.groups());
         var router =
                 new TransactionRouter(brokerId, topic, control.leaders, machines.transactions, metadata, producerIds);
-        var registrar = new ParticipantRegistrar(router, peers, context.clock());
-        var markers =
-                new MarkerRouter(brokerId, metadata, control.leaders, machines.replicas, machines.coordinators, peers);
+        var intermediaries = new Intermediaries(brokerId, metadata, control.leaders);
+        var registrar = new ParticipantRegistrar(router, peers, intermediaries, context.clock());
+        var markers = new MarkerRouter(
+                brokerId, metadata, control.leaders, machines.replicas, machines.coordinators, peers, intermediaries);
         var unfinished =
                 new UnfinishedTransactions(router, peers, context.threads().calls(), context.clock());
         machines.sendMarkersWith(markers);

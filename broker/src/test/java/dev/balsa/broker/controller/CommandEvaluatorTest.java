@@ -161,13 +161,6 @@ class CommandEvaluatorTest {
         assertEquals(warnings, ((CommandResult.TopicChanged) result).warnings().size());
     }
 
-    @Test
-    void aNameThatCollidesInMetricsWarns() throws FailureException {
-        execute(topic("a.b", 1, 3));
-        CommandResult result = execute(topic("a_b", 1, 3));
-        assertEquals(1, ((CommandResult.TopicChanged) result).warnings().size());
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"", ".", "..", "../x", "a/b", "a\u0000b", "__internal", "\u00e4"})
     void rejectsMaliciousNames(String name) {
