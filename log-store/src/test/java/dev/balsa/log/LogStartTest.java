@@ -245,7 +245,7 @@ class LogStartTest {
         int rolls = 0;
         for (long now = 1_000; rolls < 1_000; now += 500) {
             append(TestEntries.data(lastIndex + 1, 1, nextOffset, 1, now, 40, fixture.random));
-            RetentionPlan plan = log.maintenance().retention(policy, now);
+            RetentionPlan plan = log.maintenance().retention(policy, now, Long.MAX_VALUE);
             if (plan.rolls()) {
                 rolls++;
                 append(EntryFrame.control(EntryKind.ROLL, lastIndex + 1, 1, nextOffset, now, ControlPayload.roll()));

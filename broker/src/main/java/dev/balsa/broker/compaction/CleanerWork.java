@@ -1,7 +1,9 @@
 package dev.balsa.broker.compaction;
 
+import dev.balsa.broker.time.ClusterTime;
 import dev.balsa.log.compaction.CompactedPrefix;
 import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.retention.CompactionPolicy;
 import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.GroupId;
 import java.io.IOException;
@@ -67,7 +69,7 @@ final class CleanerWork {
     }
 
     /** Returns null if no pass is due. */
-    CleaningPass.@Nullable Goal goal(CleanableReplica.Target target, long nowMs) {
+    CleaningPass.@Nullable Goal goal(CleanableReplica.Target target, ClusterTime time) {
         CompactedPrefix prefix = log.compacted().prefix();
         long startOffset = Math.max(prefix.startOffset(), log.maintenance().deletedOffset());
         long boundaryOffset = target.boundaryOffset() <= log.storedOffset()
@@ -76,7 +78,8 @@ final class CleanerWork {
         // The leader's horizon is too early for a replica that still served the deleted values recently.
         long horizon = replica.policy()
                 .map(RetentionPolicy::compaction)
-                .map(policy -> prefix.cleanOffsetAt(nowMs - policy.deleteRetentionMs()))
+                .map(CompactionPolicy::deleteRetentionMs)
+                .map(ageMs -> prefix.cleanOffsetAt(time.expiryMs(ageMs) - ageMs))
                 .map(expired -> Math.min(expired, target.tombstoneOffset()))
                 .orElse(0L);
         boolean isDue = boundaryOffset > Math.max(prefix.cleanOffset(), startOffset)

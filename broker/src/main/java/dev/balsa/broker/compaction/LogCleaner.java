@@ -1,6 +1,6 @@
 package dev.balsa.broker.compaction;
 
-import dev.balsa.broker.retention.RetentionClock;
+import dev.balsa.broker.time.ClusterClock;
 import dev.balsa.log.io.SyncFailedException;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
@@ -44,7 +44,7 @@ public final class LogCleaner implements AutoCloseable {
     private final CleanerSettings settings;
     private final ScheduledExecutorService thread;
     private final MonotonicClock clock;
-    private final RetentionClock wallClock;
+    private final ClusterClock clusterClock;
     private final LongSupplier secrets;
     private final Consumer<String> fatal;
 
@@ -75,13 +75,13 @@ public final class LogCleaner implements AutoCloseable {
             CleanerSettings settings,
             ScheduledExecutorService thread,
             MonotonicClock clock,
-            RetentionClock wallClock,
+            ClusterClock clusterClock,
             LongSupplier secrets,
             Consumer<String> fatal) {
         this.settings = settings;
         this.thread = thread;
         this.clock = clock;
-        this.wallClock = wallClock;
+        this.clusterClock = clusterClock;
         this.secrets = secrets;
         this.fatal = fatal;
         this.throttledUntilNanos = clock.nanos();
@@ -155,7 +155,7 @@ public final class LogCleaner implements AutoCloseable {
         }
         if (work.transferOffset() > 0) {
             transferQueue.add(work);
-        } else if (work.goal(work.replica.target(), wallClock.nowMs()) != null) {
+        } else if (work.goal(work.replica.target(), clusterClock.now()) != null) {
             passQueue.add(work);
         } else {
             work.onSuccess();
@@ -175,7 +175,7 @@ public final class LogCleaner implements AutoCloseable {
         while (pass == null && !passQueue.isEmpty()) {
             CleanerWork work = passQueue.removeFirst();
             CleanableReplica.Target target = work.replica.target();
-            CleaningPass.Goal goal = work.goal(target, wallClock.nowMs());
+            CleaningPass.Goal goal = work.goal(target, clusterClock.now());
             if (goal != null && isCurrent(work) && !isBusy(work) && work.transferOffset() == 0) {
                 try {
                     pass = new Pass(work, goal, target.aborted());
@@ -245,7 +245,7 @@ public final class LogCleaner implements AutoCloseable {
                     aborted,
                     goal,
                     new SipHash(secrets.getAsLong(), secrets.getAsLong()),
-                    wallClock::nowMs);
+                    () -> clusterClock.now().stampMs());
         }
 
         void step() {
@@ -310,7 +310,7 @@ public final class LogCleaner implements AutoCloseable {
 
         Transfer(CleanerWork work) {
             this.work = work;
-            this.transfer = new PrefixTransfer(work.replica.log().compacted(), work.limits(), wallClock::nowMs);
+            this.transfer = new PrefixTransfer(work.replica.log().compacted(), work.limits(), () -> clusterClock.now().stampMs());
         }
 
         void request() {

@@ -93,6 +93,11 @@ public final class BrokerKeys {
             ConfigType.number(0, Integer.MAX_VALUE),
             "3000",
             "How long a starting node retries unreachable peers, which may know that its data directory is an older copy.");
+    public static final ConfigKey<Integer> CLOCK_JUMP_GRACE_MS = new ConfigKey<>(
+            "clock.jump.grace.ms",
+            ConfigType.number(0, Integer.MAX_VALUE),
+            "3600000",
+            "How long expiry ignores a jump of a majority of the clocks, or a longer downtime of the whole cluster, so that a wrong clock can be corrected before it deletes data.");
     public static final ConfigKey<List<String>> CONTROLLER_ADDRESSES = new ConfigKey<>(
             "controller.addresses",
             ConfigType.list(ConfigType.text(300)),
@@ -333,6 +338,7 @@ public final class BrokerKeys {
             METRICS_MAX_GROUPS,
             QUORUM_VOTERS,
             ROLLBACK_CHECK_TIMEOUT_MS,
+            CLOCK_JUMP_GRACE_MS,
             CONTROLLER_ADDRESSES,
             RACK,
             AUTO_LEADER_REBALANCE_ENABLE,

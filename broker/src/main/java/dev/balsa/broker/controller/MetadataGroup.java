@@ -167,7 +167,7 @@ public final class MetadataGroup implements Controller {
         }
 
         @Override
-        public StateMachine.Leader<MetadataImage, CommandRequest, MetadataRecord> lead(long timeMs) {
+        public StateMachine.Leader<MetadataImage, CommandRequest, MetadataRecord> lead() {
             ports.liveness().onBecomeLeader();
             return CommandRound::new;
         }

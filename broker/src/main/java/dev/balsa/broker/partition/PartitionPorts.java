@@ -3,7 +3,6 @@ package dev.balsa.broker.partition;
 import dev.balsa.broker.cluster.reassignment.TargetAssignment;
 import dev.balsa.broker.compaction.LogCleaner;
 import dev.balsa.broker.partition.produce.ProducePolicy;
-import dev.balsa.broker.partition.produce.WallClock;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.raft.GroupId;
@@ -18,7 +17,6 @@ import java.util.function.Function;
  *     full
  */
 public record PartitionPorts(
-        WallClock wallClock,
         MonotonicClock clock,
         ProducerStateStore producerStates,
         LeadershipListener leadership,

@@ -126,7 +126,7 @@ public final class PartitionReplica implements TransactionParticipant {
         this.control = new ControlPath(group, leadership);
         this.deletion = new RecordDeletion(reads, control);
         this.retention = new LogRetention(
-                group, log, control, ports.retention(), new CompactionTrigger(group, log, producers, control));
+                group, log, control, ports.retention(), new CompactionTrigger(group, log, producers));
         this.compaction = new ReplicaCompaction(
                 group,
                 log,

@@ -58,7 +58,7 @@ public final class Replicas {
         // Pin first: once the group runs, the store may delete segments below the log start.
         log.maintenance().retainFrom(ports.producerStates().durableIndex(group) + 1);
         ReplicaHolder holder = new ReplicaHolder();
-        host.start(log, raft, new PartitionEntryFactory(ports.wallClock()), appliedIndex, handle -> {
+        host.start(log, raft, new PartitionEntryFactory(ports.retention().clock()), appliedIndex, handle -> {
             PartitionReplica replica = new PartitionReplica(
                     handle, log, settings, ports, saved, uncommitted, aborted.new Share(), withOpenTransactions);
             holder.replica = replica;

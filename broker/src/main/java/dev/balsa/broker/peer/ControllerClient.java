@@ -17,6 +17,7 @@ import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;
 import dev.balsa.proto.internal.v1.BrokerHeartbeatRequest;
 import dev.balsa.proto.internal.v1.ControllerServiceGrpc;
 import dev.balsa.proto.internal.v1.CreateInternalTopicRequest;
+import dev.balsa.proto.internal.v1.ReadMetadataVersionRequest;
 import dev.balsa.proto.internal.v1.RegisterBrokerRequest;
 import dev.balsa.proto.internal.v1.ReportReplicasRequest;
 import dev.balsa.proto.internal.v1.ReportedReplica;
@@ -157,6 +158,18 @@ public final class ControllerClient implements ControllerLink {
                         ControllerServiceGrpc.getAutoCreateTopicMethod(),
                         request)
                 .thenApply(response -> null);
+    }
+
+    /** Returns a metadata version that includes every change acknowledged before this call. Thread-safe. */
+    public CompletableFuture<Long> readMetadataVersion() {
+        ReadMetadataVersionRequest request = ReadMetadataVersionRequest.newBuilder()
+                .setClusterId(identity.clusterId())
+                .build();
+        return call(
+                        () -> local.readMetadataVersion(request, TIMEOUT_NANOS),
+                        ControllerServiceGrpc.getReadMetadataVersionMethod(),
+                        request)
+                .thenApply(response -> response.getMetadataVersion());
     }
 
     private <Q, R> CompletableFuture<R> call(

@@ -32,6 +32,8 @@ import dev.balsa.proto.internal.v1.BrokerHeartbeatRequest;
 import dev.balsa.proto.internal.v1.BrokerHeartbeatResponse;
 import dev.balsa.proto.internal.v1.CreateInternalTopicRequest;
 import dev.balsa.proto.internal.v1.CreateInternalTopicResponse;
+import dev.balsa.proto.internal.v1.ReadMetadataVersionRequest;
+import dev.balsa.proto.internal.v1.ReadMetadataVersionResponse;
 import dev.balsa.proto.internal.v1.RegisterBrokerRequest;
 import dev.balsa.proto.internal.v1.RegisterBrokerResponse;
 import dev.balsa.proto.internal.v1.ReportReplicasRequest;
@@ -162,6 +164,18 @@ public final class ControllerHandler {
                                 && expected.failure().reason() == ErrorReason.TOPIC_EXISTS
                         ? CompletableFuture.completedFuture(AutoCreateTopicResponse.getDefaultInstance())
                         : CompletableFuture.failedFuture(thrown));
+    }
+
+    CompletableFuture<ReadMetadataVersionResponse> readMetadataVersion(
+            ReadMetadataVersionRequest request, long timeoutNanos) {
+        if (!request.getClusterId().equals(identity.clusterId())) {
+            return failed(ErrorReason.WRONG_CLUSTER, "this controller belongs to another cluster; check the addresses");
+        }
+        return controller
+                .read(clock.nanos() + timeoutNanos)
+                .thenApply(image -> ReadMetadataVersionResponse.newBuilder()
+                        .setMetadataVersion(image.version())
+                        .build());
     }
 
     private static AllocateProducerIdsResponse idBlock(CommandReply reply) {

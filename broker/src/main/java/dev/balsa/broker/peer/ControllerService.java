@@ -10,6 +10,8 @@ import dev.balsa.proto.internal.v1.BrokerHeartbeatResponse;
 import dev.balsa.proto.internal.v1.ControllerServiceGrpc;
 import dev.balsa.proto.internal.v1.CreateInternalTopicRequest;
 import dev.balsa.proto.internal.v1.CreateInternalTopicResponse;
+import dev.balsa.proto.internal.v1.ReadMetadataVersionRequest;
+import dev.balsa.proto.internal.v1.ReadMetadataVersionResponse;
 import dev.balsa.proto.internal.v1.RegisterBrokerRequest;
 import dev.balsa.proto.internal.v1.RegisterBrokerResponse;
 import dev.balsa.proto.internal.v1.ReportReplicasRequest;
@@ -49,6 +51,12 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
     public void createInternalTopic(
             CreateInternalTopicRequest request, StreamObserver<CreateInternalTopicResponse> observer) {
         UnaryCalls.respond(observer, handler.createInternalTopic(request, UnaryCalls.timeoutNanos()));
+    }
+
+    @Override
+    public void readMetadataVersion(
+            ReadMetadataVersionRequest request, StreamObserver<ReadMetadataVersionResponse> observer) {
+        UnaryCalls.respond(observer, handler.readMetadataVersion(request, UnaryCalls.timeoutNanos()));
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.balsa.broker.retention;
 
+import dev.balsa.broker.time.ClusterClock;
+import dev.balsa.broker.time.ClusterTime;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.retention.CompactionPolicy;
@@ -10,6 +12,7 @@ import dev.balsa.raft.core.Role;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Enforces retention on the leader by appending control entries that roll a segment or advance the log start. Each
- * check uses only the current segments and configuration, so no state has to survive a leader change. Event loop only.
+ * check uses only the current segments and configuration, so no state has to survive a leader change.
+ * Records are removed only after the controller has confirmed that the configuration is current. Event loop only.
  */
 public final class LogRetention {
     private static final Logger LOG = LoggerFactory.getLogger(LogRetention.class);
@@ -26,23 +30,28 @@ public final class LogRetention {
 
     private static final int MAX_FOLLOW_UPS = 2;
 
-    /** Proposes the control entries of compaction. */
+    /** Plans the control entries of compaction. */
     @FunctionalInterface
     public interface Compaction {
-        Compaction NONE = (_, _, _) -> false;
+        Compaction NONE = (_, _) -> Plan.NOTHING;
 
-        /**
-         * @param isRolling this check has already appended a roll entry
-         * @return whether it appended anything or needs the roll
-         */
-        boolean check(CompactionPolicy policy, long nowMs, boolean isRolling);
+        /** @param payload of a COMPACT entry, or null */
+        record Plan(boolean rolls, byte @Nullable [] payload) {
+            static final Plan NOTHING = new Plan(false, null);
+        }
+
+        Plan plan(CompactionPolicy policy, ClusterTime time);
     }
+
+    /** Entries that remove records, and the policy and term for which they were planned. */
+    private record Removal(RetentionPolicy policy, int term, long logStartOffset, byte @Nullable [] compaction) {}
 
     private final RaftGroup group;
     private final Compaction compaction;
     private final PartitionLog log;
     private final ControlLog control;
-    private final RetentionClock clock;
+    private final ClusterClock clock;
+    private final Supplier<CompletableFuture<Boolean>> metadataBarrier;
     private final Supplier<Optional<RetentionPolicy>> policy;
     private final long checkNanos;
 
@@ -51,6 +60,7 @@ public final class LogRetention {
     private long lastPollNanos;
     private boolean hasPolled;
     private boolean isSettled;
+    private boolean isConfirming;
     private long checkedNanos;
     private long awaitedIndex;
 
@@ -66,6 +76,7 @@ public final class LogRetention {
         this.log = log;
         this.control = control;
         this.clock = ports.clock();
+        this.metadataBarrier = ports.metadataBarrier();
         this.policy = ports.policies().apply(group.id());
         this.checkNanos = TimeUnit.MILLISECONDS.toNanos(ports.settings().checkIntervalMs());
     }
@@ -109,7 +120,7 @@ public final class LogRetention {
         lastPollNanos = nowNanos;
         RaftStatus status = group.status();
         // Wait until the previous control entries reach the segments, or they would be proposed again.
-        boolean awaits = status.term() == awaitedTerm && log.storedIndex() < awaitedIndex;
+        boolean awaits = isConfirming || (status.term() == awaitedTerm && log.storedIndex() < awaitedIndex);
         isSettled = control.isIdle() && !awaits;
         if (status.role() != Role.LEADER || !status.committedInTerm() || !control.isIdle() || awaits) {
             return;
@@ -126,25 +137,55 @@ public final class LogRetention {
     }
 
     private void check(RetentionPolicy current) {
-        RetentionPlan plan = log.maintenance().retention(current, clock.nowMs());
-        if (plan.rolls()) {
-            control.append(
-                    EntryKind.ROLL,
-                    plan.rollSegmentBytes() == 0
-                            ? ControlPayload.roll()
-                            : ControlPayload.roll(plan.rollSegmentBytes()));
-        }
-        if (plan.advancesLogStart()) {
-            LOG.info("{}: deleting records before offset {}", group.id(), plan.logStartOffset());
-            control.append(EntryKind.LOG_START, ControlPayload.logStart(plan.logStartOffset()));
-        }
-        boolean compacts =
-                current.compaction() != null && compaction.check(current.compaction(), clock.nowMs(), plan.rolls());
-        // A roll takes effect with the next entry, and the closed segment should not wait a whole interval after that.
-        followUps = compacts ? Math.floorMod(followUps - 1, MAX_FOLLOW_UPS + 1) : 0;
-        if (plan.rolls() || plan.advancesLogStart() || compacts) {
+        ClusterTime time = clock.now();
+        RetentionPlan plan =
+                log.maintenance().retention(current, time.expiryMs(current.retentionMs()), time.plausibleUntilMs());
+        Compaction.Plan cleaning =
+                current.compaction() == null ? Compaction.Plan.NOTHING : compaction.plan(current.compaction(), time);
+        if (plan.rolls() || cleaning.rolls()) {
+            long segmentBytes = plan.rollSegmentBytes();
+            control.append(EntryKind.ROLL, segmentBytes > 0 ? ControlPayload.roll(segmentBytes) : ControlPayload.roll());
             awaitLastEntry();
         }
+        // A roll takes effect with the next entry, and the closed segment should not wait a whole interval after that.
+        boolean compacts = cleaning.rolls() || cleaning.payload() != null;
+        followUps = compacts ? Math.floorMod(followUps - 1, MAX_FOLLOW_UPS + 1) : 0;
+        if (plan.advancesLogStart() || cleaning.payload() != null) {
+            confirm(new Removal(current, checkedTerm, plan.logStartOffset(), cleaning.payload()));
+        }
+    }
+
+    /** The plan precedes the barrier, so it covers no record that was written after a change which the barrier misses. */
+    private void confirm(Removal removal) {
+        isConfirming = true;
+        CompletableFuture<Boolean> barrier = metadataBarrier.get();
+        if (barrier.isDone()) {
+            onConfirmed(removal, barrier.join());
+        } else {
+            isSettled = false;
+            var _ = barrier.thenAccept(isCurrent -> group.execute(() -> onConfirmed(removal, isCurrent)));
+        }
+    }
+
+    private void onConfirmed(Removal removal, boolean isCurrent) {
+        isConfirming = false;
+        RaftStatus status = group.status();
+        if (!isCurrent
+                || !policy.get().equals(Optional.of(removal.policy()))
+                || status.role() != Role.LEADER
+                || status.term() != removal.term()) {
+            // Check again without waiting for the interval.
+            checkedPolicy = null;
+            return;
+        }
+        if (removal.logStartOffset() != RetentionPlan.NONE) {
+            LOG.info("{}: deleting records before offset {}", group.id(), removal.logStartOffset());
+            control.append(EntryKind.LOG_START, ControlPayload.logStart(removal.logStartOffset()));
+        }
+        if (removal.compaction() != null) {
+            control.append(EntryKind.COMPACT, removal.compaction());
+        }
+        awaitLastEntry();
     }
 
     private void awaitLastEntry() {

@@ -30,6 +30,7 @@ public final class Broker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
     private static final long TICK_INTERVAL_MS = 50;
     private static final long ORPHAN_SWEEP_INTERVAL_MS = 3_000;
+    private static final long SAVE_TIME_INTERVAL_MS = 1_000;
     /** Bounds the log that a restart has to replay. */
     private static final long STATE_FLUSH_INTERVAL_MS = 60_000;
     /** Bounds how long segment deletion waits for the producer state to be flushed. */
@@ -57,7 +58,7 @@ public final class Broker implements AutoCloseable {
             FaultInjection faults = membership.faults();
             BrokerStorage storage = membership.storage();
             BrokerThreads threads = BrokerThreads.start(faults.ports().platform(), resources);
-            context = new BrokerContext(settings, faults, storage, threads, node.network(), fatal, resources);
+            context = new BrokerContext(settings, faults, storage, membership.clock(), threads, node.network(), fatal, resources);
             metadata = new MetadataPublisher(storage.loaded());
             replication = new Replication(context, metadata, node.prober(), membership.detector());
             machines = new StateMachines(context, metadata, replication);
@@ -91,7 +92,7 @@ public final class Broker implements AutoCloseable {
                             layer,
                             listeners,
                             requests);
-            schedulePeriodicTasks(layer);
+            schedulePeriodicTasks(layer, membership);
             started = true;
         } finally {
             if (!started) {
@@ -170,13 +171,17 @@ public final class Broker implements AutoCloseable {
                 listeners.kafka.endpoint().map(Endpoint::toString).orElse(""));
     }
 
-    private void schedulePeriodicTasks(ApplicationLayer layer) {
+    private void schedulePeriodicTasks(ApplicationLayer layer, Membership membership) {
         List<Future<?>> tasks = List.of(
                 schedule(0, TICK_INTERVAL_MS, context.faults().periodic(this::tick)),
                 schedule(
                         ORPHAN_SWEEP_INTERVAL_MS,
                         ORPHAN_SWEEP_INTERVAL_MS,
                         layer.transactions().orphans()::sweep),
+                schedule(
+                        SAVE_TIME_INTERVAL_MS,
+                        SAVE_TIME_INTERVAL_MS,
+                        () -> context.threads().state().execute(membership::saveTime)),
                 schedule(STATE_FLUSH_INTERVAL_MS, STATE_FLUSH_INTERVAL_MS, machines.producers::flush),
                 schedule(
                         REQUESTED_FLUSH_INTERVAL_MS,
@@ -194,6 +199,7 @@ public final class Broker implements AutoCloseable {
         try {
             control.disk.poll();
             control.session.tick();
+            machines.metadataBarrier.tick(control.controller::readMetadataVersion);
             boolean ready = isReady();
             machines.tick(control.controller, ready);
             listeners.tick(ready

@@ -4,7 +4,9 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.EndpointChannels;
+import dev.balsa.broker.time.MajorityClock;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -19,6 +21,7 @@ record BrokerContext(
         BrokerSettings settings,
         FaultInjection faults,
         BrokerStorage storage,
+        MajorityClock clusterClock,
         BrokerThreads threads,
         BrokerNetwork network,
         FatalErrors fatal,
@@ -31,8 +34,14 @@ record BrokerContext(
         return ports().clock();
     }
 
+    /** The cluster's most likely time, for timestamps that clients and operators see. */
     InstantSource wallClock() {
-        return ports().wallClock();
+        return () -> Instant.ofEpochMilli(clusterClock.now().estimateMs());
+    }
+
+    /** The time from which the age of new data counts. */
+    InstantSource stampClock() {
+        return () -> Instant.ofEpochMilli(clusterClock.now().stampMs());
     }
 
     BrokerIdentity identity() {

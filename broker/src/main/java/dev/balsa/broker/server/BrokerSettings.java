@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.AccessControl;
+import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.cluster.session.SessionSettings;
 import dev.balsa.broker.compaction.CleanerSettings;
 import dev.balsa.broker.config.BrokerConfig;
@@ -16,10 +17,10 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.retention.TopicPolicies;
-import dev.balsa.broker.retention.RetentionClock;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.broker.retention.RetentionSettings;
 import dev.balsa.broker.security.SecuritySettings;
+import dev.balsa.broker.time.ClusterClock;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.LogStoreSettings;
@@ -347,12 +348,13 @@ public final class BrokerSettings {
     }
 
     /** @param metadata supplies the topic configurations */
-    RetentionPorts retention(BrokerPorts ports, MetadataSource metadata) {
+    RetentionPorts retention(ClusterClock clock, MetadataSource metadata, MetadataBarrier barrier) {
         RetentionSettings defaults = RetentionSettings.DEFAULT;
         return new RetentionPorts(
                 new RetentionSettings(config.get(BrokerKeys.RETENTION_CHECK_INTERVAL_MS), defaults.maxPinnedBytes()),
-                new RetentionClock(ports.wallClock()::millis, ports.clock()),
-                new TopicPolicies(metadata, topicDefaults(), metadataRetention())::of);
+                clock,
+                new TopicPolicies(metadata, topicDefaults(), metadataRetention())::of,
+                barrier::await);
     }
 
     /** The cleaner stops before the free space would make a data directory read-only. */

@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.cluster.bootstrap.ClockExchange;
 import dev.balsa.broker.cluster.bootstrap.HistoryStore;
 import dev.balsa.broker.cluster.bootstrap.Prober;
 import dev.balsa.broker.cluster.bootstrap.RollbackDetector;
@@ -7,6 +8,8 @@ import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.time.MajorityClock;
+import dev.balsa.broker.time.SavedTime;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.proto.internal.v1.DirectoryStart;
@@ -20,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +39,9 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
     private final HistoryStore histories;
     private final RollbackDetector detector;
     private final ClusterAddresses addresses;
+    private final SavedTime savedTime;
+    private final MajorityClock clock;
+    private final ClockExchange discovery;
     private volatile @Nullable Broker broker;
 
     /**
@@ -78,6 +85,14 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
                     prober,
                     this,
                     fresh ? 0 : settings.config().get(BrokerKeys.ROLLBACK_CHECK_TIMEOUT_MS));
+            savedTime = new SavedTime(storage.state());
+            clock = new MajorityClock(
+                    self.getNodeId(),
+                    faults.ports().wallClock(),
+                    ports.clock(),
+                    savedTime.load(),
+                    settings.config().get(BrokerKeys.CLOCK_JUMP_GRACE_MS));
+            discovery = new ClockExchange(detector, clock, () -> nodeIds(prober));
         } catch (IOException | ConfigException | RuntimeException e) {
             opened.close();
             throw e;
@@ -85,6 +100,8 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
     }
 
     void startBroker(Node node, FatalErrors fatal) throws IOException {
+        discovery.update();
+        opened.onClose("saved time", () -> savedTime.save(clock.now()));
         // Registered first, so that injected faults heal before the broker closes.
         opened.onClose("broker", () -> Optional.ofNullable(broker).ifPresent(Broker::close));
         broker = new Broker(settings, node, this, fatal);
@@ -114,6 +131,29 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
                 .map(fenced -> new ReplicaId(fenced.getValue(), UUID.fromString(fenced.getKey())))
                 .sorted()
                 .toList();
+    }
+
+    MajorityClock clock() {
+        return clock;
+    }
+
+    /** The conversation with the peers: rollback detection and clock readings. */
+    ClockExchange discovery() {
+        return discovery;
+    }
+
+    /** Blocks. Any thread. */
+    void saveTime() {
+        savedTime.refresh(clock.now());
+    }
+
+    /** A node that a forced recovery has excluded counts again when its replacement responds. */
+    private Set<Integer> nodeIds(Prober prober) {
+        Set<Integer> ids = new TreeSet<>(addresses.current().keySet());
+        ids.removeAll(histories.fenced().values());
+        prober.reached().keySet().stream().filter(image().brokers()::containsKey).forEach(ids::add);
+        ids.add(storage.self().brokerId());
+        return ids;
     }
 
     RollbackDetector detector() {

@@ -258,7 +258,7 @@ public final class Node implements AutoCloseable {
     private Discovery discovery() {
         return formation != null
                 ? formation
-                : Objects.requireNonNull(membership).detector();
+                : Objects.requireNonNull(membership).discovery();
     }
 
     private NodeState respond(NodeState request) {
@@ -271,6 +271,7 @@ public final class Node implements AutoCloseable {
 
     private void tick() {
         prober.tick(discovery());
+        Optional.ofNullable(membership).ifPresent(current -> current.discovery().tick());
         ticks++;
         if (!waitingFor.isEmpty() && ticks % (10 * TICKS_PER_SECOND) == 2 * TICKS_PER_SECOND) {
             LOG.warn("{}", waitingFor);

@@ -6,6 +6,7 @@ import dev.balsa.broker.cluster.leadership.LeadershipTable;
 import dev.balsa.broker.cluster.reassignment.ControllerVoters;
 import dev.balsa.broker.cluster.reassignment.ReassignmentReporter;
 import dev.balsa.broker.cluster.session.ControllerLink;
+import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.compaction.LogCleaner;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.controller.BrokerLiveness;
@@ -32,7 +33,7 @@ import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
 import dev.balsa.broker.replica.LifecyclePorts;
 import dev.balsa.broker.replica.ReplicaLifecycle;
-import dev.balsa.broker.retention.RetentionClock;
+import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.broker.statemachine.RecordEntryFactory;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
@@ -48,6 +49,7 @@ import java.util.concurrent.ScheduledExecutorService;
 
 /** Starts and owns everything that runs on Raft groups: partitions, coordinators and the controller. */
 final class StateMachines {
+    final MetadataBarrier metadataBarrier;
     final StoredProducers producers;
     final Replicas replicas;
     final LogCleaner cleaner;
@@ -60,6 +62,7 @@ final class StateMachines {
     private final BrokerSettings settings;
     private final BrokerStorage storage;
     private final MetadataPublisher metadata;
+    private final RetentionPorts retention;
     private final LeadershipTable leaderships;
     private final ReassignmentReporter reassignments;
     private final ReplicaLifecycle lifecycle;
@@ -79,6 +82,8 @@ final class StateMachines {
         ControllerSettings controllerSettings =
                 settings.controller(context.ports().ids());
         leaderships = replication.leaderships;
+        metadataBarrier = new MetadataBarrier(metadata, context.clock());
+        retention = settings.retention(context.clusterClock(), metadata, metadataBarrier);
         producers = new StoredProducers(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
         reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay());
@@ -133,14 +138,13 @@ final class StateMachines {
     private PartitionPorts partitionPorts() {
         TopicDefaults defaults = settings.topicDefaults();
         return new PartitionPorts(
-                context.wallClock()::millis,
                 context.clock(),
                 producers,
                 leaderships::observe,
                 context.threads().coldReads(),
                 reassignments::of,
                 group -> ProducePolicy.of(metadata.image(), group, defaults),
-                settings.retention(context.ports(), metadata),
+                retention,
                 cleaner);
     }
 
@@ -155,7 +159,7 @@ final class StateMachines {
                                 settings.cleaner(platform.heapBytes()),
                                 thread,
                                 context.clock(),
-                                new RetentionClock(context.wallClock()::millis, context.clock()),
+                                context.clusterClock(),
                                 context.ports().seeds(),
                                 context.fatal()));
     }
@@ -166,11 +170,11 @@ final class StateMachines {
                 topics,
                 group -> new StoredGroups(storage.state(), storage.snapshots(), group),
                 context.threads().state(),
-                context.wallClock(),
+                context.stampClock(),
                 context.clock(),
                 leaderships::observe,
                 reassignments::of,
-                settings.retention(context.ports(), metadata),
+                retention,
                 context.fatal());
     }
 
@@ -180,11 +184,11 @@ final class StateMachines {
                 deliveries -> markers.send(deliveries),
                 group -> new StoredTransactions(storage.state(), storage.snapshots(), group),
                 context.threads().state(),
-                context.wallClock(),
+                context.stampClock(),
                 context.clock(),
                 leaderships::observe,
                 reassignments::of,
-                settings.retention(context.ports(), metadata),
+                retention,
                 context.fatal());
     }
 
@@ -211,17 +215,17 @@ final class StateMachines {
                 metadata,
                 liveness,
                 context.ports().ids(),
-                context.wallClock(),
+                context.stampClock(),
                 this::onControllerStatus,
                 targetControllers(),
-                settings.retention(context.ports(), metadata),
+                retention,
                 context.threads().state(),
                 context.fatal());
         MetadataGroup[] started = new MetadataGroup[1];
         host.start(
                 storage.metadataLog(),
                 settings.metadataRaft(storage.controllerIndex()),
-                new RecordEntryFactory(context.wallClock()),
+                new RecordEntryFactory(context.stampClock()),
                 storage.images().attach((PartitionLog) storage.metadataLog()),
                 group -> {
                     started[0] = new MetadataGroup(group, ports);

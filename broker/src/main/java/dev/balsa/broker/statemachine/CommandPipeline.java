@@ -4,7 +4,6 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.statemachine.PendingResponses.Response;
 import dev.balsa.broker.statemachine.StateMachine.Batch;
-import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.runtime.RaftGroup;
@@ -175,7 +174,7 @@ final class CommandPipeline<S, C extends Request<?>, R> {
     /** An entry of this term has been applied. */
     void onApplied(Entry entry, List<R> records) {
         if (leader == null) {
-            leader = machine.lead(EntryFrame.appendTimeMs(entry));
+            leader = machine.lead();
         }
         leader.onCommit(records, applied.get().state());
         sendConfirmed();

@@ -1,6 +1,7 @@
 package dev.balsa.broker.statemachine;
 
 import dev.balsa.broker.retention.ControlProposal;
+import dev.balsa.broker.time.ClusterTime;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.core.EntryFactory;
@@ -12,17 +13,17 @@ import dev.balsa.raft.membership.Configuration;
 import java.util.function.LongSupplier;
 
 /**
- * Derives each entry's offset and append time from its predecessor, so truncation needs no rollback here, and a wall clock that
- * jumps back (or a new leader whose clock is behind) never makes append times decrease.
+ * Derives each entry's offset and append time from its predecessor, so truncation needs no rollback here. Append times
+ * decrease only after an entry that a wrong clock has dated in the future.
  */
 public abstract class StampedEntries implements EntryFactory {
     private static final byte[] NO_PAYLOAD = {};
 
-    private final LongSupplier wallClock;
+    private final LongSupplier stampMs;
 
-    /** @param wallClock milliseconds since 1970; may jump */
-    protected StampedEntries(LongSupplier wallClock) {
-        this.wallClock = wallClock;
+    /** @param stampMs supplies {@link ClusterTime#stampMs} */
+    protected StampedEntries(LongSupplier stampMs) {
+        this.stampMs = stampMs;
     }
 
     /**
@@ -63,6 +64,6 @@ public abstract class StampedEntries implements EntryFactory {
     }
 
     protected final long appendTimeMs(Predecessor previous) {
-        return Math.max(wallClock.getAsLong(), AppendState.after(previous).appendTimeMs());
+        return ClusterTime.next(AppendState.after(previous).appendTimeMs(), stampMs.getAsLong());
     }
 }

@@ -43,10 +43,8 @@ public interface StateMachine<S, C extends Request<?>, R> {
     /**
      * Starts a leader term, once all entries of earlier terms are applied. Unfinished work that the state records is
      * resumed here.
-     *
-     * @param timeMs append time of the term's first entry
      */
-    Leader<S, C, R> lead(long timeMs);
+    Leader<S, C, R> lead();
 
     /** Returns the error that redirects a client to the leader on another broker. */
     Failure redirect(int leaderId, int term);

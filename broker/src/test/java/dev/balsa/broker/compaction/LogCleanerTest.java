@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.retention.RetentionClock;
 import dev.balsa.broker.testing.FakeLog;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.ReplicaFixture;
@@ -45,7 +44,7 @@ class LogCleanerTest {
             new CleanerSettings(1 << 16, MIB, 0),
             thread,
             clock,
-            new RetentionClock(clock::millis, clock),
+            clock,
             () -> 1,
             fatalErrors::add);
     private final Replica replica = new Replica(1);

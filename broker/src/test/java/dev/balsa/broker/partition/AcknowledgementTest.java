@@ -126,7 +126,7 @@ class AcknowledgementTest {
     void pendingIsMatchedByIndexAndTerm() {
         PendingProduces pending = new PendingProduces(() -> 0, new UncommittedBytes(1_000));
         Produced produced = new Produced();
-        pending.onAppended(new BatchLocation(5, 1, 10, 10, 0), write(produced));
+        pending.onAppended(new BatchLocation(5, 1, 10, 10, 0, 0), write(produced));
         pending.onCommitted(5, 2, () -> Failure.of(ErrorReason.LEADERSHIP_LOST, "overwritten by another entry"));
         assertEquals(ErrorReason.LEADERSHIP_LOST, produced.failure().reason());
         assertEquals(0, pending.uncommittedBytes());
@@ -137,7 +137,7 @@ class AcknowledgementTest {
     void leadershipLossReleasesBudgetImmediately() {
         UncommittedBytes budget = new UncommittedBytes(1_000);
         PendingProduces pending = new PendingProduces(() -> 0, budget);
-        pending.onAppended(new BatchLocation(5, 1, 10, 10, 0), write(new Produced()));
+        pending.onAppended(new BatchLocation(5, 1, 10, 10, 0, 0), write(new Produced()));
         pending.updateBudget();
         assertFalse(budget.hasCapacity(0, 1_000));
         pending.failAll(Failure.of(ErrorReason.LEADERSHIP_LOST, "the test"));

@@ -23,6 +23,7 @@ import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Retention in a partition replica: control entries, segment pinning and the effect on reads. */
@@ -130,6 +131,48 @@ class LogRetentionTest {
         append(3);
         tickAfterMs(60_000);
         assertEquals(List.of(), maintenance.checks);
+    }
+
+    /** Plans the deletion of three records, and returns the barrier that it waits for. */
+    private CompletableFuture<Boolean> planDeletion() {
+        fixture.retention.policy(POLICY);
+        fixture.group.leadReady(1);
+        append(5);
+        CompletableFuture<Boolean> barrier = fixture.retention.delayConfirmation();
+        maintenance.plan(new RetentionPlan(RetentionPlan.NONE, 3));
+        tickAfterMs(1_000);
+        assertEquals(List.of(), controls(), "the policy is not confirmed");
+        return barrier;
+    }
+
+    @Test
+    void deletesOnlyWhatWasDueBeforeThePolicyWasConfirmed() {
+        CompletableFuture<Boolean> barrier = planDeletion();
+        maintenance.plan(new RetentionPlan(RetentionPlan.NONE, 5));
+        tickAfterMs(20_000);
+        barrier.complete(true);
+        fixture.group.run();
+        assertEquals(List.of(3L), controls().stream().map(ControlPayload::logStart).toList());
+    }
+
+    @Test
+    void deletesNothingIfThePolicyWasOutdated() {
+        CompletableFuture<Boolean> barrier = planDeletion();
+        fixture.retention.policy(new RetentionPolicy(-1, -1, FakeLogMaintenance.SEGMENT_BYTES, 60_000));
+        barrier.complete(true);
+        fixture.group.run();
+        assertEquals(List.of(), controls());
+    }
+
+    @Test
+    void retriesSoonIfThePolicyCannotBeConfirmed() {
+        planDeletion().complete(false);
+        fixture.group.run();
+        assertEquals(List.of(), controls());
+        fixture.retention.delayConfirmation().complete(true);
+        maintenance.plan(new RetentionPlan(RetentionPlan.NONE, 3));
+        tickAfterMs(1_000);
+        assertEquals(1, controls().size());
     }
 
     @Test

@@ -117,7 +117,6 @@ class ReplicaLifecycleTest {
             replicas = new Replicas(
                     host,
                     new PartitionPorts(
-                            () -> 1,
                             System::nanoTime,
                             producers,
                             (group, term, leader) -> {},

@@ -49,7 +49,7 @@ public final class FakeLogMaintenance implements LogMaintenance {
     }
 
     @Override
-    public RetentionPlan retention(RetentionPolicy policy, long nowMs) {
+    public RetentionPlan retention(RetentionPolicy policy, long nowMs, long plausibleUntilMs) {
         checks.add(new Check(policy, nowMs));
         RetentionPlan now = plan;
         plan = NOTHING;

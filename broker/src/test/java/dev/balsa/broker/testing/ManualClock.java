@@ -1,11 +1,13 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.partition.produce.WallClock;
+import dev.balsa.broker.time.ClusterClock;
+import dev.balsa.broker.time.ClusterTime;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 
 /** A monotonic clock and a wall clock that the test advances manually. */
-public final class ManualClock implements MonotonicClock, WallClock {
+public final class ManualClock implements MonotonicClock, WallClock, ClusterClock {
     private volatile long nanos = 1_000_000_000L;
     private volatile long wallMs = 1_700_000_000_000L;
 
@@ -17,6 +19,11 @@ public final class ManualClock implements MonotonicClock, WallClock {
     @Override
     public long millis() {
         return wallMs;
+    }
+
+    @Override
+    public ClusterTime now() {
+        return ClusterTime.of(wallMs);
     }
 
     public void advanceMs(long ms) {

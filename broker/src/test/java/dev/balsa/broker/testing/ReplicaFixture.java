@@ -86,7 +86,6 @@ public final class ReplicaFixture {
         this.states = states;
         PartitionPorts ports = new PartitionPorts(
                 clock,
-                clock,
                 states,
                 (group, term, leaderId) -> leaderships.add(group + " term " + term + " leader " + leaderId),
                 coldReads::add,

@@ -2,11 +2,12 @@ package dev.balsa.broker.testing;
 
 import dev.balsa.broker.compaction.CleanerSettings;
 import dev.balsa.broker.compaction.LogCleaner;
-import dev.balsa.broker.retention.RetentionClock;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.broker.retention.RetentionSettings;
+import dev.balsa.broker.time.ClusterTime;
 import dev.balsa.log.retention.RetentionPolicy;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import org.junit.jupiter.api.Assertions;
 
@@ -15,13 +16,20 @@ public final class TestRetention {
     public static final RetentionSettings SETTINGS = new RetentionSettings(10_000, 1_000);
 
     private Optional<RetentionPolicy> policy = Optional.empty();
+    private CompletableFuture<Boolean> barrier = CompletableFuture.completedFuture(true);
 
     public void policy(RetentionPolicy newPolicy) {
         policy = Optional.of(newPolicy);
     }
 
+    /** Makes removals wait for the returned future, which tells whether the policy is confirmed. */
+    public CompletableFuture<Boolean> delayConfirmation() {
+        barrier = new CompletableFuture<>();
+        return barrier;
+    }
+
     public RetentionPorts ports(ManualClock clock) {
-        return new RetentionPorts(SETTINGS, new RetentionClock(clock::millis, clock), group -> () -> policy);
+        return new RetentionPorts(SETTINGS, clock, group -> () -> policy, () -> barrier);
     }
 
     /** A cleaner for partitions that are never compacted. */
@@ -30,7 +38,7 @@ public final class TestRetention {
                 new CleanerSettings(1 << 10, 1 << 20, 0),
                 new ScheduledThreadPoolExecutor(0),
                 () -> 0,
-                new RetentionClock(() -> 0, () -> 0),
+                () -> ClusterTime.of(0),
                 () -> 0,
                 Assertions::fail);
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * 24 baseOffset u64       of the first record; for control entries the offset the next record will get
  * 32 recordCount u32      0 for control entries
  * 36 payloadChecksum u32  CRC32C, DATA: over payload bytes 21 to the end, which is the batch's own CRC; else over all of it
- * 40 appendTimeMs i64     stamped by the leader, never decreasing within a log
+ * 40 appendTimeMs i64     stamped by the leader, decreasing only after a wrong clock
  * 48 maxTimestampMs i64   largest record timestamp; -1 for control entries
  * 56 reserved u64
  * 64 payload              DATA: one Kafka RecordBatch v2, CONFIGURATION: {@link Configuration#encode}, else kind-specific

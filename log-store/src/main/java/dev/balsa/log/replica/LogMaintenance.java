@@ -14,9 +14,10 @@ public interface LogMaintenance {
     /**
      * Computes the retention actions that are due. Does no I/O.
      *
-     * @param nowMs from the clock that stamps append times; jumps of that clock are not detected
+     * @param nowMs the time by which records expire, in milliseconds since the Unix epoch
+     * @param plausibleUntilMs later append times come from a wrong clock
      */
-    RetentionPlan retention(RetentionPolicy policy, long nowMs);
+    RetentionPlan retention(RetentionPolicy policy, long nowMs, long plausibleUntilMs);
 
     /**
      * Retains segments with entries from {@code index} on, regardless of the log start offset: to rebuild derived state

@@ -292,10 +292,10 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     }
 
     @Override
-    public RetentionPlan retention(RetentionPolicy policy, long nowMs) {
+    public RetentionPlan retention(RetentionPolicy policy, long nowMs, long plausibleUntilMs) {
         SegmentedLog log = segments;
         List<SegmentExtent> extents = missingCompactedOffset() > 0 ? List.of() : withPrefix(log.extents());
-        return RetentionPlan.of(extents, policy, startOffset(), log.effectiveSegmentBytes(), nowMs);
+        return RetentionPlan.of(extents, policy, startOffset(), log.effectiveSegmentBytes(), nowMs, plausibleUntilMs);
     }
 
     /** Substitutes the compacted prefix for the closed segments that it covers. */

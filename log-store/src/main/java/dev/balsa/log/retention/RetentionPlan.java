@@ -22,22 +22,29 @@ public record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
     }
 
     /**
-     * @param extents all segments, oldest first, the active one last
+     * @param segments all segments, oldest first, the active one last
      * @param effectiveSegmentBytes the current roll size
+     * @param nowMs the time by which records expire
+     * @param plausibleUntilMs later append times come from a wrong clock
      */
     public static RetentionPlan of(
-            List<SegmentExtent> extents,
+            List<SegmentExtent> segments,
             RetentionPolicy policy,
             long logStartOffset,
             long effectiveSegmentBytes,
-            long nowMs) {
+            long nowMs,
+            long plausibleUntilMs) {
+        List<SegmentExtent> extents = SegmentExtent.withPlausibleTimes(segments, plausibleUntilMs);
         if (extents.isEmpty()) {
             return new RetentionPlan(
                     policy.segmentBytes() != effectiveSegmentBytes ? policy.segmentBytes() : NONE, NONE);
         }
         SegmentExtent active = extents.getLast();
+        // A segment that is dated in the future starts to age when its successor begins.
         boolean isAged = active.holdsRecord()
-                && (nowMs - active.firstAppendTimeMs() >= policy.segmentMs() || isExpired(active, policy, nowMs));
+                && (nowMs - active.firstAppendTimeMs() >= policy.segmentMs()
+                        || isExpired(active, policy, nowMs)
+                        || active.lastAppendTimeMs() > plausibleUntilMs);
         long roll = policy.segmentBytes() != effectiveSegmentBytes ? policy.segmentBytes() : isAged ? 0 : NONE;
         long start = start(extents, policy, nowMs);
         return new RetentionPlan(roll, start > logStartOffset ? start : NONE);

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class RetentionPlanTest {
     private static final long NONE = RetentionPlan.NONE;
+    private static final long NEVER = Long.MAX_VALUE;
     /** Three closed segments of 100 bytes and ten records, and the active one with five. */
     private static final List<SegmentExtent> EXTENTS = List.of(
             new SegmentExtent(0, 10, 100, 1_000, 1_900),
@@ -19,7 +20,7 @@ class RetentionPlanTest {
 
     private static RetentionPlan plan(long retentionMs, long retentionBytes, long segmentMs, long logStart, long now) {
         return RetentionPlan.of(
-                EXTENTS, new RetentionPolicy(retentionMs, retentionBytes, 1_000, segmentMs), logStart, 1_000, now);
+                EXTENTS, new RetentionPolicy(retentionMs, retentionBytes, 1_000, segmentMs), logStart, 1_000, now, NEVER);
     }
 
     @Test
@@ -29,14 +30,14 @@ class RetentionPlanTest {
         assertFalse(plan.advancesLogStart());
         assertEquals(
                 new RetentionPlan(NONE, NONE),
-                RetentionPlan.of(List.of(), new RetentionPolicy(0, 0, 1_000, 1), 0, 1_000, 5_000));
+                RetentionPlan.of(List.of(), new RetentionPolicy(0, 0, 1_000, 1), 0, 1_000, 5_000, NEVER));
     }
 
     @Test
     void aLogWithoutSegmentsAdoptsTheSegmentSizeBeforeItsFirstRecord() {
         assertEquals(
                 new RetentionPlan(1, NONE),
-                RetentionPlan.of(List.of(), new RetentionPolicy(0, 0, 1, 1), 0, 1_000, 5_000));
+                RetentionPlan.of(List.of(), new RetentionPolicy(0, 0, 1, 1), 0, 1_000, 5_000, NEVER));
     }
 
     @Test
@@ -69,13 +70,24 @@ class RetentionPlanTest {
         assertEquals(NONE, plan(-1, -1, 1_000, 0, 4_999).rollSegmentBytes());
         assertEquals(0, plan(-1, -1, 1_000, 0, 5_000).rollSegmentBytes());
         List<SegmentExtent> empty = List.of(new SegmentExtent(30, 30, 50, 4_000, 4_500));
-        assertFalse(RetentionPlan.of(empty, new RetentionPolicy(-1, -1, 1_000, 1), 0, 1_000, 99_000)
+        assertFalse(RetentionPlan.of(empty, new RetentionPolicy(-1, -1, 1_000, 1), 0, 1_000, 99_000, NEVER)
                 .rolls());
     }
 
     @Test
+    void segmentDatedInTheFutureAgesFromTheStartOfItsSuccessor() {
+        RetentionPolicy policy = new RetentionPolicy(1_000, -1, 1_000, NEVER);
+        SegmentExtent future = new SegmentExtent(0, 10, 100, 1_000, 900_000);
+        assertEquals(new RetentionPlan(0, NONE), RetentionPlan.of(List.of(future), policy, 0, 1_000, 5_000, 6_000));
+
+        List<SegmentExtent> rolled = List.of(future, new SegmentExtent(10, 10, 50, 5_000, 5_500));
+        assertEquals(new RetentionPlan(NONE, NONE), RetentionPlan.of(rolled, policy, 0, 1_000, 6_000, 7_000));
+        assertEquals(new RetentionPlan(NONE, 10), RetentionPlan.of(rolled, policy, 0, 1_000, 6_001, 7_000));
+    }
+
+    @Test
     void segmentSizeChangeTriggersRoll() {
-        RetentionPlan plan = RetentionPlan.of(EXTENTS, new RetentionPolicy(-1, -1, 2_000, 10_000), 0, 1_000, 5_000);
+        RetentionPlan plan = RetentionPlan.of(EXTENTS, new RetentionPolicy(-1, -1, 2_000, 10_000), 0, 1_000, 5_000, NEVER);
         assertEquals(2_000, plan.rollSegmentBytes());
     }
 

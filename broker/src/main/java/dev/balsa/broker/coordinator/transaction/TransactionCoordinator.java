@@ -165,7 +165,7 @@ public final class TransactionCoordinator implements Coordinator {
         }
 
         @Override
-        public TransactionLeader lead(long timeMs) {
+        public TransactionLeader lead() {
             return new TransactionLeader(runtime, group::execute, ports, deadlines, onEnded);
         }
 

@@ -25,20 +25,15 @@ import org.pcollections.TreePSet;
 /** Decides the requests that share one log entry. Has no side effects, and a rejected request changes nothing. */
 final class TransactionDecider {
     private final TransactionSettings settings;
-    private final long wallMs;
-    private final long idleClockMs;
+    private final long nowMs;
     private final Map<String, TransactionRecord> records = new LinkedHashMap<>();
     private TransactionsState state;
 
-    /**
-     * @param wallMs the start time of new transactions
-     * @param idleClockMs the time from which a changed id counts as idle
-     */
-    TransactionDecider(TransactionSettings settings, TransactionsState state, long wallMs, long idleClockMs) {
+    /** @param nowMs the start time of new transactions, and the time from which a changed id counts as idle */
+    TransactionDecider(TransactionSettings settings, TransactionsState state, long nowMs) {
         this.settings = settings;
         this.state = state;
-        this.wallMs = wallMs;
-        this.idleClockMs = idleClockMs;
+        this.nowMs = nowMs;
     }
 
     /** One record for each changed id. */
@@ -169,7 +164,7 @@ final class TransactionDecider {
         if (id.markers().size() >= maxPending) {
             throw TransactionErrors.awaitingMarkers(id.name());
         }
-        return id.begin(wallMs);
+        return id.begin(nowMs);
     }
 
     private TransactionReply end(TransactionRequest.End end, OptionalLong spare) throws FailureException {
@@ -316,7 +311,7 @@ final class TransactionDecider {
     }
 
     private void store(TransactionalId id) {
-        add(new TransactionRecord.Stored(id.touched(idleClockMs)));
+        add(new TransactionRecord.Stored(id.touched(nowMs)));
     }
 
     private void add(TransactionRecord record) {

@@ -58,10 +58,8 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
     @Override
     public StateMachine.Round<TransactionsState, TransactionCommand, TransactionRecord> newRound(
             TransactionsState state) {
-        long wallMs = ports.wallClock().millis();
-        // Ids expire by the retention clock, which does not follow the wall clock backwards.
-        long timeMs = Math.max(wallMs, ports.retention().clock().nowMs());
-        TransactionDecider decider = new TransactionDecider(ports.settings(), state, wallMs, timeMs);
+        long timeMs = ports.wallClock().millis();
+        TransactionDecider decider = new TransactionDecider(ports.settings(), state, timeMs);
         return new StateMachine.Round<>() {
             @Override
             public Consumer<TransactionsState> decide(TransactionCommand command) throws FailureException {
@@ -154,7 +152,7 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
         if (nowNanos - expiryCheckedNanos
                 >= TimeUnit.MILLISECONDS.toNanos(Math.min(expirationMs, MAX_EXPIRY_CHECK_MS))) {
             expiryCheckedNanos = nowNanos;
-            long idleSinceMs = ports.retention().clock().nowMs() - expirationMs;
+            long idleSinceMs = ports.retention().clock().now().expiryMs(expirationMs) - expirationMs;
             for (TransactionalId id : runtime.state().ids().values()) {
                 if (id.isIdle() && id.updatedAtMs() <= idleSinceMs) {
                     due.add(new TransactionRequest.Expire(id.name(), idleSinceMs));

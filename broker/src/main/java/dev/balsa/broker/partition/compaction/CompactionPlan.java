@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition.compaction;
 
 import dev.balsa.broker.partition.producerstate.CompactionState;
+import dev.balsa.broker.time.ClusterTime;
 import dev.balsa.log.compaction.CompactedPrefix;
 import dev.balsa.log.retention.CompactionPolicy;
 import dev.balsa.log.segment.SegmentExtent;
@@ -25,12 +26,13 @@ record CompactionPlan(boolean rolls, long boundaryOffset, long tombstoneOffset) 
      */
     record Log(List<SegmentExtent> segments, CompactedPrefix prefix, long startOffset, long limitOffset) {}
 
-    static CompactionPlan of(Log log, CompactionState committed, CompactionPolicy policy, long nowMs) {
-        long expiredOffset = log.prefix().cleanOffsetAt(nowMs - policy.deleteRetentionMs());
+    static CompactionPlan of(Log log, CompactionState committed, CompactionPolicy policy, ClusterTime time) {
+        long expiredOffset =
+                log.prefix().cleanOffsetAt(time.expiryMs(policy.deleteRetentionMs()) - policy.deleteRetentionMs());
         long tombstoneOffset = log.prefix().firstTombstoneOffset() < expiredOffset ? expiredOffset : 0;
         return new CompactionPlan(
-                rolls(log, committed, policy, nowMs),
-                boundary(log, committed.boundaryOffset(), policy, nowMs),
+                rolls(log, committed, policy, time.stampMs()),
+                boundary(log, committed.boundaryOffset(), policy, time),
                 Math.max(committed.tombstoneOffset(), tombstoneOffset));
     }
 
@@ -46,7 +48,7 @@ record CompactionPlan(boolean rolls, long boundaryOffset, long tombstoneOffset) 
                 && isOlder(active, maxAgeMs, nowMs);
     }
 
-    private static long boundary(Log log, long committedOffset, CompactionPolicy policy, long nowMs) {
+    private static long boundary(Log log, long committedOffset, CompactionPolicy policy, ClusterTime time) {
         long boundaryOffset = committedOffset;
         long cleanBytes = log.prefix().sizeBytes();
         long dirtyBytes = 0;
@@ -59,12 +61,12 @@ record CompactionPlan(boolean rolls, long boundaryOffset, long tombstoneOffset) 
             if (segment.nextOffset() <= committedOffset) {
                 cleanBytes += segment.sizeBytes();
             } else if (segment.nextOffset() > log.limitOffset()
-                    || Math.max(0, nowMs - segment.lastAppendTimeMs()) < policy.minLagMs()) {
+                    || Math.max(0, time.expiryMs(policy.minLagMs()) - segment.lastAppendTimeMs()) < policy.minLagMs()) {
                 break;
             } else {
                 boundaryOffset = segment.nextOffset();
                 dirtyBytes += segment.sizeBytes();
-                isOverdue |= isOlder(segment, policy.maxLagMs(), nowMs);
+                isOverdue |= isOlder(segment, policy.maxLagMs(), time.stampMs());
             }
         }
         return isOverdue || dirtyBytes >= policy.minDirtyRatio() * (dirtyBytes + cleanBytes)
@@ -72,7 +74,7 @@ record CompactionPlan(boolean rolls, long boundaryOffset, long tombstoneOffset) 
                 : committedOffset;
     }
 
-    /** Append times never decrease, so they stay in the future long after a wrong clock is corrected. That must not stop compaction. */
+    /** A segment that a wrong clock has dated in the future must not stop compaction. */
     private static boolean isOlder(SegmentExtent segment, long ageMs, long nowMs) {
         return Math.abs(nowMs - segment.firstAppendTimeMs()) >= ageMs;
     }

@@ -2,17 +2,16 @@ package dev.balsa.broker.partition.compaction;
 
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.CompactionState;
-import dev.balsa.broker.retention.ControlLog;
 import dev.balsa.broker.retention.LogRetention;
-import dev.balsa.log.entry.ControlPayload;
+import dev.balsa.broker.time.ClusterTime;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.retention.CompactionPolicy;
+import dev.balsa.log.segment.SegmentExtent;
 import dev.balsa.raft.core.PeerStatus;
-import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.runtime.RaftGroup;
 
 /**
- * Starts compaction on the leader by appending control entries. Each check uses only committed state and the current
+ * Plans the control entries with which the leader starts compaction. Each check uses only committed state and the current
  * segments, so nothing has to survive a leader change. Event loop only.
  */
 public final class CompactionTrigger implements LogRetention.Compaction {
@@ -22,36 +21,29 @@ public final class CompactionTrigger implements LogRetention.Compaction {
     private final RaftGroup group;
     private final PartitionLog log;
     private final CommittedProducers producers;
-    private final ControlLog control;
 
-    public CompactionTrigger(RaftGroup group, PartitionLog log, CommittedProducers producers, ControlLog control) {
+    public CompactionTrigger(RaftGroup group, PartitionLog log, CommittedProducers producers) {
         this.group = group;
         this.log = log;
         this.producers = producers;
-        this.control = control;
     }
 
     @Override
-    public boolean check(CompactionPolicy policy, long nowMs, boolean isRolling) {
+    public Plan plan(CompactionPolicy policy, ClusterTime time) {
         CompactionState committed = producers.compaction();
         // Segments may be ahead of the applied transactions, whose outcome decides what the cleaner keeps.
         long appliedOffset =
                 log.maintenance().segmentOffsetAt(Math.min(producers.appliedIndex(), replicatedIndex()) + 1);
         CompactionPlan.Log view = new CompactionPlan.Log(
-                log.maintenance().segmentExtents(),
+                SegmentExtent.withPlausibleTimes(log.maintenance().segmentExtents(), time.plausibleUntilMs()),
                 log.compacted().prefix(),
                 log.startOffset(),
                 Math.min(appliedOffset, producers.transactions().stableOffset(appliedOffset)));
-        CompactionPlan plan = CompactionPlan.of(view, committed, policy, nowMs);
-        if (plan.rolls() && !isRolling) {
-            control.append(EntryKind.ROLL, ControlPayload.roll());
-        }
+        CompactionPlan plan = CompactionPlan.of(view, committed, policy, time);
         boolean compacts = plan.boundaryOffset() > committed.boundaryOffset()
                 || plan.tombstoneOffset() > committed.tombstoneOffset();
-        if (compacts) {
-            control.append(EntryKind.COMPACT, CompactionState.payload(plan.boundaryOffset(), plan.tombstoneOffset()));
-        }
-        return plan.rolls() || compacts;
+        return new Plan(
+                plan.rolls(), compacts ? CompactionState.payload(plan.boundaryOffset(), plan.tombstoneOffset()) : null);
     }
 
     /** A follower that is catching up from the log would otherwise have to copy the compacted prefix as well. */

@@ -2,6 +2,8 @@ package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.statemachine.StampedEntries;
+import dev.balsa.broker.time.ClusterClock;
+import dev.balsa.broker.time.ClusterTime;
 import dev.balsa.common.record.BatchStamp;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.core.Proposal;
@@ -10,8 +12,11 @@ import dev.balsa.raft.log.Predecessor;
 
 /** Creates a partition's log entries, assigning offsets and append times. */
 public final class PartitionEntryFactory extends StampedEntries {
-    public PartitionEntryFactory(WallClock clock) {
-        super(clock::millis);
+    private final ClusterClock clock;
+
+    public PartitionEntryFactory(ClusterClock clock) {
+        super(() -> clock.now().stampMs());
+        this.clock = clock;
     }
 
     @Override
@@ -21,13 +26,19 @@ public final class PartitionEntryFactory extends StampedEntries {
         }
         long appendTimeMs = appendTimeMs(previous);
         boolean isLogAppendTime = batch.timestampType() == TimestampType.LOG_APPEND_TIME;
+        long timestampMs = isLogAppendTime ? logAppendTimeMs(appendTimeMs) : batch.maxTimestampMs();
         return EntryFrame.data(
                 index,
                 term,
                 nextOffset(previous),
                 batch.recordCount(),
                 appendTimeMs,
-                isLogAppendTime ? appendTimeMs : batch.maxTimestampMs(),
-                isLogAppendTime ? BatchStamp.withTimestamp(batch.bytes(), true, appendTimeMs) : batch.bytes());
+                timestampMs,
+                isLogAppendTime ? BatchStamp.withTimestamp(batch.bytes(), true, timestampMs) : batch.bytes());
+    }
+
+    /** While the time is in doubt, retention counts from the latest plausible one, but clients get the most likely one. */
+    private long logAppendTimeMs(long appendTimeMs) {
+        return ClusterTime.next(appendTimeMs, clock.now().estimateMs());
     }
 }

@@ -267,7 +267,7 @@ class TransactionDeciderTest {
                 }
                 TransactionsState expected = state;
                 for (TransactionRequest replayed : sent) {
-                    TransactionDecider decider = new TransactionDecider(settings, state, NOW_MS, NOW_MS);
+                    TransactionDecider decider = new TransactionDecider(settings, state, NOW_MS);
                     try {
                         decider.decide(replayed, OptionalLong.of(99));
                     } catch (FailureException e) {
@@ -310,7 +310,7 @@ class TransactionDeciderTest {
 
     /** Continues with the state that a follower builds from the encoded records. */
     private TransactionReply decide(TransactionRequest request) throws FailureException, IOException {
-        TransactionDecider decider = new TransactionDecider(settings, state, NOW_MS, NOW_MS);
+        TransactionDecider decider = new TransactionDecider(settings, state, NOW_MS);
         TransactionReply reply = decider.decide(request, OptionalLong.empty());
         if (reply instanceof TransactionReply.NeedsProducerId) {
             assertEquals(List.of(), decider.records());

@@ -3,6 +3,7 @@ package dev.balsa.broker.partition.compaction;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.partition.producerstate.CompactionState;
+import dev.balsa.broker.time.ClusterTime;
 import dev.balsa.log.compaction.CompactedFile;
 import dev.balsa.log.compaction.CompactedPrefix;
 import dev.balsa.log.retention.CompactionPolicy;
@@ -68,6 +69,6 @@ class CompactionPlanTest {
                 new CompactionPlan.Log(SEGMENTS, PREFIX, 0, limitOffset),
                 new CompactionState(100, 0, 100),
                 policy,
-                nowMs);
+                ClusterTime.of(nowMs));
     }
 }

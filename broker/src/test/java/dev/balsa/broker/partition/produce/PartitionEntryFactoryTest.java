@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ManualClock;
+import dev.balsa.broker.time.ClusterTime;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
@@ -12,7 +13,7 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import org.junit.jupiter.api.Test;
 
-/** Offsets are dense, control entries take none, and append times never go back. */
+/** Offsets are dense, control entries take none, and append times go back only after a wrong clock. */
 class PartitionEntryFactoryTest {
     private final ManualClock clock = new ManualClock();
     private final PartitionEntryFactory factory = new PartitionEntryFactory(clock);
@@ -40,14 +41,23 @@ class PartitionEntryFactoryTest {
     }
 
     @Test
-    void appendTimeSurvivesAClockThatJumpsBack() {
+    void appendTimeIgnoresSmallDifferencesBetweenLeaders() {
         Entry first = factory.create(
                 SnapshotMetadata.initial(Configuration.EMPTY), 1, 1, new BatchProposal(Batches.plain("a")));
         long stampedMs = EntryFrame.appendTimeMs(first);
-        clock.setWallMs(stampedMs - 3_600_000);
+        clock.setWallMs(stampedMs - ClusterTime.MAX_AHEAD_MS);
         Entry second = factory.noop(first, 2, 2);
         assertEquals(stampedMs, EntryFrame.appendTimeMs(second));
         clock.setWallMs(stampedMs + 5);
         assertEquals(stampedMs + 5, EntryFrame.appendTimeMs(factory.noop(second, 3, 2)));
+    }
+
+    @Test
+    void appendTimeReturnsFromTheFuture() {
+        long nowMs = clock.millis();
+        clock.setWallMs(nowMs + ClusterTime.MAX_AHEAD_MS + 1);
+        Entry future = factory.noop(SnapshotMetadata.initial(Configuration.EMPTY), 1, 1);
+        clock.setWallMs(nowMs);
+        assertEquals(nowMs, EntryFrame.appendTimeMs(factory.noop(future, 2, 2)));
     }
 }

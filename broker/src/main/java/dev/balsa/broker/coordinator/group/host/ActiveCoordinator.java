@@ -12,6 +12,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.statemachine.Request;
 import dev.balsa.broker.statemachine.StateMachine;
 import dev.balsa.broker.statemachine.StateMachineRuntime;
+import dev.balsa.broker.time.ClusterTime;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -32,7 +33,6 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private final StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime;
     private final RaftGroup group;
     private final CoordinatorPorts ports;
-    private final long termStartMs;
     private final MemberSessions sessions;
     private final IncrementalHeartbeats incremental;
     private final GroupsQuota quota;
@@ -53,12 +53,10 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     ActiveCoordinator(
             StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime,
             RaftGroup group,
-            CoordinatorPorts ports,
-            long termStartMs) {
+            CoordinatorPorts ports) {
         this.runtime = runtime;
         this.group = group;
         this.ports = ports;
-        this.termStartMs = termStartMs;
         this.abandoned = new AbandonedTopics(ports.settings().offsetRetentionMs());
         this.quota = new GroupsQuota(ports.settings().maxStateBytes());
         this.incremental = new IncrementalHeartbeats(runtime.state());
@@ -93,7 +91,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
 
     @Override
     public StateMachine.Round<GroupsState, CoordinatorRequest, GroupRecord> newRound(GroupsState state) {
-        long nowMs = Math.max(ports.wallClock().millis(), state.lastTimeMs());
+        long nowMs = ClusterTime.next(state.lastTimeMs(), ports.wallClock().millis());
         DecisionRound round =
                 new DecisionRound(ports.settings(), quota, state, ports.topics().catalog(), nowMs);
         return new StateMachine.Round<>() {
@@ -204,10 +202,8 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     }
 
     private void expireOffsets(GroupsState state) {
-        // The retention clock caps log time, so a wall clock that jumps forward does not expire all offsets at once.
-        long logTimeMs = Math.min(
-                Math.max(state.lastTimeMs(), termStartMs + TimeUnit.NANOSECONDS.toMillis(sessions.elapsedNanos())),
-                ports.retention().clock().nowMs());
+        long logTimeMs =
+                ports.retention().clock().now().expiryMs(ports.settings().offsetRetentionMs());
         List<GroupRequest> expired = new ArrayList<>(abandoned.expired(state, logTimeMs));
         for (Group candidate : state.groups().values()) {
             if (candidate.members().isEmpty()

@@ -259,8 +259,8 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
         }
 
         @Override
-        public ActiveCoordinator lead(long timeMs) {
-            active = new ActiveCoordinator(runtime, group, ports, timeMs);
+        public ActiveCoordinator lead() {
+            active = new ActiveCoordinator(runtime, group, ports);
             active.checkTopics();
             return active;
         }

@@ -16,6 +16,7 @@ import dev.balsa.broker.coordinator.group.state.GroupRecord.RebalanceRecorded;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.TransactionEnded;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Target;
+import dev.balsa.broker.time.ClusterTime;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -28,7 +29,7 @@ import org.pcollections.TreePMap;
  * @param groups by name
  * @param epochFloor the highest epoch of any deleted group; a recreated group starts above it, which fences former
  *     members
- * @param lastTimeMs the latest record timestamp; never decreases
+ * @param lastTimeMs the latest record timestamp; decreases only after a wrong clock
  * @param metadataVersion the metadata log index that a leader must reach before it handles requests
  */
 public record GroupsState(
@@ -55,7 +56,8 @@ public record GroupsState(
      * @throws IllegalStateException if a record conflicts with the state, which means that the replica has diverged
      */
     public GroupsState apply(Iterable<GroupRecord> records, long timeMs) {
-        GroupsState state = new GroupsState(groups, pending, epochFloor, Math.max(lastTimeMs, timeMs), metadataVersion);
+        long nextTimeMs = timeMs > 0 ? ClusterTime.next(lastTimeMs, timeMs) : lastTimeMs;
+        GroupsState state = new GroupsState(groups, pending, epochFloor, nextTimeMs, metadataVersion);
         for (GroupRecord record : records) {
             state = state.apply(record);
         }
