@@ -122,6 +122,29 @@ groups:
           summary: '{{ $labels.instance }} cannot compact {{ $value }} replicas, which keep growing.'
           description: 'Run `balsa cluster health` for the cause.'
 
+      - alert: BalsaClockSkew
+        expr: abs(balsa_clock_skew_seconds) > 10
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The clock of {{ $labels.instance }} differs from the majority by {{ $value | humanizeDuration }}.'
+          description: 'Synchronize it with NTP. Data is safe while a majority of the clocks is right.'
+
+      - alert: BalsaClockJumped
+        expr: abs(balsa_clock_jump_seconds) > 600
+        labels: {severity: critical}
+        annotations:
+          summary: 'The time of {{ $labels.instance }} and a majority of the nodes has jumped by {{ $value | humanizeDuration }}.'
+          description: 'If the clocks are wrong, correct them within clock.jump.grace.ms, or data expires by the new time.'
+
+      - alert: BalsaRetentionPaused
+        expr: balsa_retention_paused > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} neither deletes nor compacts records, so its partitions keep growing.'
+          description: 'Restore its connection to the active controller.'
+
       - alert: BalsaProduceErrors
         expr: |
           sum by (job) (rate(balsa_produce_errors_total[5m]))

@@ -28,6 +28,7 @@ final class ClusterRoutes {
             int servedBy,
             boolean faultInjection,
             List<ClusterHealth.Problem> problems,
+            List<ClusterHealth.Problem> warnings,
             List<BrokerBody> brokers,
             PartitionBody controller,
             List<TopicBody> topics,
@@ -87,6 +88,7 @@ final class ClusterRoutes {
                 call.brokerId(),
                 call.api().faults().isEnabled(),
                 health.problems(),
+                health.warnings(),
                 health.brokers().stream()
                         .map(broker -> broker(broker, health.image().membership()))
                         .toList(),

@@ -3,6 +3,7 @@ package dev.balsa.broker.grpc;
 import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.PartitionHealth;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.DescribeReplicationResponse;
 import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.PartitionReplication;
@@ -52,13 +53,17 @@ final class HealthMessages {
                     .setDamagedRanges(broker.disk().corruptRanges())
                     .setRepairedRanges(broker.disk().repairedRanges());
         }
-        for (ClusterHealth.Problem problem : health.problems()) {
-            response.addProblemsBuilder()
-                    .setKind(problem.kind().name())
-                    .setBrokerId(problem.brokerId())
-                    .setMessage(problem.message());
-        }
+        health.problems().forEach(problem -> response.addProblems(problem(problem)));
+        health.warnings().forEach(warning -> response.addWarnings(problem(warning)));
         return response.build();
+    }
+
+    private static ClusterProblem problem(ClusterHealth.Problem problem) {
+        return ClusterProblem.newBuilder()
+                .setKind(problem.kind().name())
+                .setBrokerId(problem.brokerId())
+                .setMessage(problem.message())
+                .build();
     }
 
     static DescribeReplicationResponse replication(List<PartitionHealth> partitions) {

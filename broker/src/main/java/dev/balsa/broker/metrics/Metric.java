@@ -77,6 +77,11 @@ public enum Metric {
             Type.COUNTER, "Bytes that compaction has read, written, or copied from other brokers.", "operation"),
     LOG_CLEANER_BACKLOG_OFFSETS(Type.GAUGE, "Offsets of this broker's replicas that are due for compaction."),
     LOG_CLEANER_FAILED_REPLICAS(Type.GAUGE, "Replicas whose last compaction attempt failed. The broker retries them."),
+    CLOCK_SKEW_SECONDS(
+            Type.GAUGE, "How far the system clock is ahead of the majority of the nodes; negative if it is behind."),
+    CLOCK_JUMP_SECONDS(Type.GAUGE, "A jump of the majority's clocks that expiry does not follow yet, or 0."),
+    RETENTION_PAUSED(
+            Type.GAUGE, "1 while retention and compaction wait for the controller to confirm the topic options."),
     DISK_STATE(Type.GAUGE, "1 for the current state: open, congested, read_only or failed.", "directory", "state"),
     DISK_AVAILABLE_BYTES(Type.GAUGE, "Free space in the file system of a data directory.", "directory"),
     DISK_SIZE_BYTES(Type.GAUGE, "Size of the file system of a data directory.", "directory");

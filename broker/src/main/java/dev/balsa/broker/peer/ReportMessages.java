@@ -1,6 +1,7 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.cluster.health.BrokerReport;
+import dev.balsa.broker.time.MajorityClock;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.proto.internal.v1.GetReportResponse;
 import dev.balsa.proto.v1.DataDirectoryStatus;
@@ -31,7 +32,11 @@ final class ReportMessages {
                 .setRepairedRanges(report.disk().repairedRanges())
                 .addAllUnreachablePeers(report.unreachablePeers())
                 .addAllDivergences(report.divergences())
-                .addAllCompactionFailures(report.compactionFailures());
+                .addAllCompactionFailures(report.compactionFailures())
+                .setClockSkewMs(report.expiry().clock().skewMs())
+                .setClockJumpMs(report.expiry().clock().jumpMs())
+                .setClockJumpRemainingMs(report.expiry().clock().remainingMs())
+                .setRetentionPaused(report.expiry().isRetentionPaused());
         report.replicas()
                 .forEach((group, replica) -> wire.addReplicas(encode(replica).setGroupId(group.value())));
         return wire.build();
@@ -81,6 +86,10 @@ final class ReportMessages {
                 wire.getUnreachablePeersList(),
                 wire.getDivergencesList(),
                 wire.getCompactionFailuresList(),
+                new BrokerReport.Expiry(
+                        new MajorityClock.Status(
+                                wire.getClockSkewMs(), wire.getClockJumpMs(), wire.getClockJumpRemainingMs()),
+                        wire.getRetentionPaused()),
                 replicas);
     }
 
@@ -146,7 +155,7 @@ final class ReportMessages {
                 new BrokerReport.Disk(worst.name(), false, corrupt, 0),
                 List.of(),
                 List.of(),
-                List.of(),
+                List.of(), BrokerReport.Expiry.NORMAL,
                 replicas);
     }
 }

@@ -8,6 +8,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metrics.CleanerMetrics;
 import dev.balsa.broker.metrics.ClientMetrics;
 import dev.balsa.broker.metrics.ClusterMetrics;
+import dev.balsa.broker.metrics.ExpiryMetrics;
 import dev.balsa.broker.metrics.GroupMetrics;
 import dev.balsa.broker.metrics.MetricSource;
 import dev.balsa.broker.metrics.PartitionMetrics;
@@ -81,6 +82,7 @@ final class BrokerMonitoring {
                 requests,
                 storage,
                 new CleanerMetrics(machines.cleaner),
+                new ExpiryMetrics(machines::expiry),
                 new ClientMetrics(layer.memory(), listeners::connections),
                 new ClusterMetrics(
                         context.identity(),

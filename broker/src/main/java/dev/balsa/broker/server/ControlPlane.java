@@ -136,6 +136,7 @@ final class ControlPlane {
                 session::isReady,
                 node::divergences,
                 () -> machines.cleaner.stats().failures(),
+                machines::expiry,
                 BrokerSettings.TICK_MS);
         var inspector = new BrokerInspector(sources, reports, threads.control(), clock);
         health = new HealthChecker(

@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.cluster.health.BrokerReport;
 import dev.balsa.broker.cluster.leadership.Leadership;
 import dev.balsa.broker.cluster.leadership.LeadershipTable;
 import dev.balsa.broker.cluster.reassignment.ControllerVoters;
@@ -124,6 +125,10 @@ final class StateMachines {
             coordinator = transactions.find(group);
         }
         return coordinator != null && !coordinator.isServing();
+    }
+
+    BrokerReport.Expiry expiry() {
+        return new BrokerReport.Expiry(context.clusterClock().status(), metadataBarrier.isBlocked());
     }
 
     void sendMarkersWith(MarkerSender sender) {

@@ -2,6 +2,7 @@ package dev.balsa.broker.time;
 
 import dev.balsa.broker.time.ClockSamples.Range;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -18,10 +19,10 @@ import org.slf4j.LoggerFactory;
  * <p>{@link #addSample} and {@link #update} belong to one thread; the other methods are thread-safe.
  */
 public final class MajorityClock implements ClusterClock {
-    /** A system clock that differs by more is reported. */
-    public static final long MAX_SKEW_MS = 10_000;
-
     private static final Logger LOG = LoggerFactory.getLogger(MajorityClock.class);
+
+    /** Larger differences are reported. */
+    private static final long MAX_SKEW_MS = 10_000;
 
     /** Smaller differences are drift or network delay. */
     private static final long TOLERANCE_MS = 1_000;
@@ -36,6 +37,31 @@ public final class MajorityClock implements ClusterClock {
     public record Status(long skewMs, long jumpMs, long remainingMs) {
         public boolean isSkewed() {
             return Math.abs(skewMs) > MAX_SKEW_MS;
+        }
+
+        public boolean hasJumped() {
+            return Math.abs(jumpMs) > MAX_SKEW_MS;
+        }
+
+        /** Describes the skew and its remedy, as the rest of a sentence about a clock. */
+        public String describeSkew() {
+            return "is " + duration(skewMs) + (skewMs > 0 ? " ahead of" : " behind")
+                    + " the other nodes' clocks; synchronize it with NTP. Records are dated and expire by the majority's time";
+        }
+
+        /** Describes the jump and its remedy. */
+        public String describeJump() {
+            return "the time is " + duration(jumpMs) + (jumpMs > 0 ? " later" : " earlier")
+                    + " than expected, after a clock change or downtime. Data expires by the new time in "
+                    + duration(remainingMs) + "; if the system clock is wrong, correct it before then";
+        }
+
+        private static String duration(long ms) {
+            Duration length = Duration.ofMillis(ms).abs();
+            if (length.toDays() >= 2) {
+                return length.plusHours(12).toDays() + " days";
+            }
+            return length.toMinutes() >= 2 ? length.plusSeconds(30).toMinutes() + " min" : length.toSeconds() + " s";
         }
     }
 
@@ -215,21 +241,12 @@ public final class MajorityClock implements ClusterClock {
 
     private static void log(Status before, Status now) {
         if (now.isSkewed() && !before.isSkewed()) {
-            LOG.warn(
-                    "The system clock is {} ms {} the other nodes' clocks. Records are dated and expire by the majority's; "
-                            + "synchronize this clock with NTP",
-                    Math.abs(now.skewMs()),
-                    now.skewMs() > 0 ? "ahead of" : "behind");
+            LOG.warn("The system clock {}", now.describeSkew());
         } else if (before.isSkewed() && !now.isSkewed()) {
             LOG.info("The system clock agrees with the other nodes' clocks again");
         }
-        if (Math.abs(now.jumpMs()) > MAX_SKEW_MS && Math.abs(now.jumpMs() - before.jumpMs()) > MAX_SKEW_MS) {
-            LOG.warn(
-                    "The time is {} ms {} than expected, because of a clock change or downtime. Data expires by the new time "
-                            + "in {} ms; if the system clock is wrong, correct it before then",
-                    Math.abs(now.jumpMs()),
-                    now.jumpMs() > 0 ? "later" : "earlier",
-                    now.remainingMs());
+        if (now.hasJumped() && Math.abs(now.jumpMs() - before.jumpMs()) > MAX_SKEW_MS) {
+            LOG.warn("Expiry ignores a clock jump: {}", now.describeJump());
         }
     }
 }

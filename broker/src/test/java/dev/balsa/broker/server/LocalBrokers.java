@@ -14,6 +14,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +36,7 @@ final class LocalBrokers implements AutoCloseable {
     private final List<Integer> controllers;
     private final PortBlock ports = PortBlock.reserve();
     private final Map<String, String> overrides = new TreeMap<>();
+    private final Map<Integer, Duration> clockErrors = new ConcurrentHashMap<>();
     private final Map<Integer, Node> running = new TreeMap<>();
     private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<String> fatal = new ConcurrentLinkedQueue<>();
@@ -95,6 +98,11 @@ final class LocalBrokers implements AutoCloseable {
         return this;
     }
 
+    /** Sets how far a broker's wall clock is ahead, at once and for later starts. */
+    void setClockError(int id, Duration error) {
+        clockErrors.put(id, error);
+    }
+
     Map<String, String> options(int id) {
         Map<String, String> options = new TreeMap<>(Map.of(
                 disks == 1 ? "log.dir" : "log.dirs",
@@ -143,9 +151,11 @@ final class LocalBrokers implements AutoCloseable {
 
     /** Starts a node without waiting for it. */
     Node launch(int id, Map<String, String> options, FileIo files) throws IOException, ConfigException {
+        BrokerPorts system = BrokerPorts.system();
+        InstantSource wallClock = () -> Instant.now().plus(clockErrors.getOrDefault(id, Duration.ZERO));
         Node node = Node.start(
                 BrokerSettings.of(new ConfigReader().overrides(options).read()),
-                BrokerPorts.system().withFiles(files),
+                new BrokerPorts(system.clock(), wallClock, system.seeds(), files, system.ids(), system.platform()),
                 reason -> fatal.add("broker " + id + ": " + reason));
         running.put(id, node);
         return node;

@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 public final class ManualClock implements MonotonicClock, WallClock, ClusterClock {
     private volatile long nanos = 1_000_000_000L;
     private volatile long wallMs = 1_700_000_000_000L;
+    private volatile long doubtedMs;
 
     @Override
     public long nanos() {
@@ -23,7 +24,7 @@ public final class ManualClock implements MonotonicClock, WallClock, ClusterCloc
 
     @Override
     public ClusterTime now() {
-        return ClusterTime.of(wallMs);
+        return new ClusterTime(wallMs, wallMs, wallMs - doubtedMs, wallMs);
     }
 
     public void advanceMs(long ms) {
@@ -33,6 +34,12 @@ public final class ManualClock implements MonotonicClock, WallClock, ClusterCloc
 
     public void setWallMs(long ms) {
         wallMs = ms;
+    }
+
+    /** Moves the wall clock like a jump of all clocks that expiry does not follow. */
+    public void jumpAheadMs(long ms) {
+        wallMs += ms;
+        doubtedMs += ms;
     }
 
     public long inMs(long ms) {

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,9 +14,12 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 class MajorityClockTest {
     private static final long HOUR_MS = TimeUnit.HOURS.toMillis(1);
@@ -24,6 +29,16 @@ class MajorityClockTest {
 
     private final List<Node> nodes = new ArrayList<>();
     private long trueMs = 1_700_000_000_000L;
+
+    @BeforeAll
+    static void silenceWarnings() {
+        ((Logger) LoggerFactory.getLogger(MajorityClock.class)).setLevel(Level.ERROR);
+    }
+
+    @AfterAll
+    static void restoreWarnings() {
+        ((Logger) LoggerFactory.getLogger(MajorityClock.class)).setLevel(null);
+    }
 
     private final class Node {
         final int id = nodes.size();

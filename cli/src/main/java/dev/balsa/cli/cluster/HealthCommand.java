@@ -29,11 +29,12 @@ final class HealthCommand implements Callable<Integer> {
             if (cluster.isHealthy()) {
                 terminal.line("healthy: " + cluster.brokers().size() + " brokers alive, " + cluster.partitions()
                         + " partitions online and fully replicated");
-                return ExitCode.OK;
+            } else {
+                terminal.line("unhealthy:");
+                cluster.problems().forEach(problem -> terminal.line("  " + problem.message()));
             }
-            terminal.line("unhealthy:");
-            cluster.problems().forEach(problem -> terminal.line("  " + problem.message()));
-            return ExitCode.UNHEALTHY;
+            cluster.warnings().forEach(warning -> terminal.line("warning: " + warning.message()));
+            return cluster.isHealthy() ? ExitCode.OK : ExitCode.UNHEALTHY;
         }
     }
 }

@@ -67,6 +67,7 @@ final class StatusCommand implements Callable<Integer> {
         }
         table.lines().forEach(terminal::line);
         cluster.problems().forEach(problem -> terminal.line(problem.message()));
+        cluster.warnings().forEach(warning -> terminal.line("warning: " + warning.message()));
     }
 
     private static String disk(BrokerDescription broker) {
@@ -93,6 +94,9 @@ final class StatusCommand implements Callable<Integer> {
         document.put(
                 "problems",
                 cluster.problems().stream().map(StatusCommand::document).toList());
+        document.put(
+                "warnings",
+                cluster.warnings().stream().map(StatusCommand::document).toList());
         return document;
     }
 

@@ -2,6 +2,7 @@ package dev.balsa.client.admin;
 
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.ClusterBroker;
+import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.CreateTopicResponse;
 import dev.balsa.proto.v1.DataDirectoryStatus;
 import dev.balsa.proto.v1.GetClusterResponse;
@@ -88,7 +89,8 @@ final class ResponseMapper {
                 response.getUnderReplicatedList().stream()
                         .map(ResponseMapper::partition)
                         .toList(),
-                problems(response));
+                problems(response),
+                problems(response.getWarningsList()));
     }
 
     private static List<ClusterDescription.Problem> problems(GetClusterResponse response) {
@@ -98,7 +100,11 @@ final class ResponseMapper {
             return List.of(new ClusterDescription.Problem(
                     "UNDER_REPLICATED", -1, "brokers or replicas are down; connect to an upgraded broker for details"));
         }
-        return response.getProblemsList().stream()
+        return problems(response.getProblemsList());
+    }
+
+    private static List<ClusterDescription.Problem> problems(List<ClusterProblem> problems) {
+        return problems.stream()
                 .map(problem ->
                         new ClusterDescription.Problem(problem.getKind(), problem.getBrokerId(), problem.getMessage()))
                 .toList();

@@ -58,6 +58,7 @@ public final class BrokerInspector {
             BooleanSupplier ready,
             Supplier<List<String>> divergences,
             Supplier<List<String>> compactionFailures,
+            Supplier<BrokerReport.Expiry> expiry,
             long tickMs) {}
 
     private final Sources sources;
@@ -185,6 +186,7 @@ public final class BrokerInspector {
                     pings.keySet().stream().filter(this::isUnreachable).toList(),
                     sources.divergences().get(),
                     sources.compactionFailures().get(),
+                    sources.expiry().get(),
                     replicas);
         }
     }

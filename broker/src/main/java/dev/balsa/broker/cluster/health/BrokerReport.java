@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.time.MajorityClock;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
@@ -23,6 +24,7 @@ public record BrokerReport(
         List<Integer> unreachablePeers,
         List<String> divergences,
         List<String> compactionFailures,
+        Expiry expiry,
         Map<GroupId, Replica> replicas) {
     /** The value of an index, offset, duration or broker id that is not known. */
     public static final int UNKNOWN = -1;
@@ -37,6 +39,15 @@ public record BrokerReport(
      */
     public record Disk(String state, boolean stalled, int corruptRanges, long repairedRanges) {
         static final Disk NOT_REPORTED = new Disk("", false, 0, 0);
+    }
+
+    /**
+     * The evidence that the broker needs to remove data.
+     *
+     * @param isRetentionPaused the controller does not confirm that the broker's topic options are current
+     */
+    public record Expiry(MajorityClock.Status clock, boolean isRetentionPaused) {
+        public static final Expiry NORMAL = new Expiry(new MajorityClock.Status(0, 0, 0), false);
     }
 
     /**

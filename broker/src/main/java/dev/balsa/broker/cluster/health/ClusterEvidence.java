@@ -128,7 +128,8 @@ record ClusterEvidence(
                         .map(broker -> broker(broker, controller, partitions))
                         .toList(),
                 partitions,
-                problems.toList());
+                problems.toList(),
+                ProblemList.warnings(reports.values()));
     }
 
     private ClusterHealth.Broker broker(

@@ -13,13 +13,15 @@ import java.util.stream.Collectors;
  * @param controller the metadata log, whose leader is the active controller
  * @param brokers the registered brokers, ordered by id
  * @param partitions of all topics, including internal ones
+ * @param warnings conditions that need attention, but affect neither availability nor durability
  */
 public record ClusterHealth(
         MetadataImage image,
         PartitionHealth controller,
         List<Broker> brokers,
         List<PartitionHealth> partitions,
-        List<Problem> problems) {
+        List<Problem> problems,
+        List<Problem> warnings) {
     /**
      * One registered broker.
      *
@@ -38,7 +40,7 @@ public record ClusterHealth(
             BrokerReport.Disk disk) {}
 
     /**
-     * One cause of an unhealthy cluster.
+     * One cause of an unhealthy cluster, or one warning.
      *
      * @param brokerId the affected broker, or {@link BrokerReport#UNKNOWN}
      * @param message cause and remedy, for operators
@@ -57,6 +59,9 @@ public record ClusterHealth(
         DISK_CORRUPT,
         DIVERGED,
         COMPACTION_FAILED,
+        CLOCK_SKEW,
+        CLOCK_JUMP,
+        RETENTION_PAUSED,
         LEADERLESS,
         COORDINATOR_UNAVAILABLE,
         UNDER_REPLICATED

@@ -5,14 +5,17 @@ import dev.balsa.broker.cluster.health.ClusterHealth.Problem;
 import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
 import dev.balsa.broker.cluster.health.PartitionHealth.State;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.time.MajorityClock;
 import dev.balsa.log.StoreHealth;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Turns findings into messages for operators. Partitions are grouped, so the list does not grow with their number. */
 final class ProblemList {
@@ -47,6 +50,12 @@ final class ProblemList {
                     id,
                     "broker " + id + " cannot compact " + failures.size()
                             + " replicas and keeps retrying; see its log. The first is " + failures.getFirst());
+        }
+        if (report.expiry().clock().isSkewed()) {
+            add(
+                    Kind.CLOCK_SKEW,
+                    id,
+                    "the clock of broker " + id + " " + report.expiry().clock().describeSkew());
         }
         BrokerReport.Disk disk = report.disk();
         String subject = "the disk of broker " + id;
@@ -180,6 +189,24 @@ final class ProblemList {
                 .collect(Collectors.joining(", "));
         int others = partitions.size() - MAX_NAMED_PARTITIONS;
         return others > 0 ? named + " and " + others + " more" : named;
+    }
+
+    /** A jump concerns a majority of the clocks, so one broker's view of it is enough. */
+    static List<Problem> warnings(Collection<BrokerReport> reports) {
+        Stream<Problem> jump = reports.stream()
+                .map(report -> report.expiry().clock())
+                .filter(MajorityClock.Status::hasJumped)
+                .limit(1)
+                .map(clock -> new Problem(Kind.CLOCK_JUMP, BrokerReport.UNKNOWN, clock.describeJump()));
+        Stream<Problem> paused = reports.stream()
+                .filter(report -> report.expiry().isRetentionPaused())
+                .map(report -> report.self().brokerId())
+                .map(id -> new Problem(
+                        Kind.RETENTION_PAUSED,
+                        id,
+                        "broker " + id + " has paused retention and compaction, because the active controller does not"
+                                + " confirm its topic options; restore their connection, or finish the upgrade"));
+        return Stream.concat(jump, paused).toList();
     }
 
     List<Problem> toList() {

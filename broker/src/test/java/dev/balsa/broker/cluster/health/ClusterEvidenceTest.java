@@ -75,6 +75,7 @@ class ClusterEvidenceTest {
                         new ArrayList<>(),
                         new ArrayList<>(),
                         new ArrayList<>(),
+                        BrokerReport.Expiry.NORMAL,
                         new TreeMap<>(Map.of(GroupId.METADATA, FOLLOWER, GROUP, FOLLOWER))));
     }
 
@@ -92,7 +93,7 @@ class ClusterEvidenceTest {
                         disk,
                         List.of(),
                         List.of(),
-                        List.of(),
+                        List.of(), BrokerReport.Expiry.NORMAL,
                         report(id.brokerId()).replicas()));
     }
 

@@ -203,7 +203,7 @@ class TransactionCoordinatorTest {
         execute(new TransactionRequest.End(first, true, false));
         sent.forEach(marker -> marker.result().complete(null));
         tick(15_000);
-        clock.setWallMs(clock.millis() + DAY_MS);
+        clock.jumpAheadMs(DAY_MS);
         tick(16_000);
         assertNotNull(state());
 

@@ -40,7 +40,7 @@ export function overviewPage(_, signal) {
   ];
 }
 
-function health({ problems, brokers, partitions, topics, controller }) {
+function health({ problems, warnings, brokers, partitions, topics, controller }) {
   const having = (status) => partitions.filter((partition) => partition.status === status).length;
   const [leaderless, underReplicated] = [having('LEADERLESS'), having('UNDER_REPLICATED')];
   const alive = brokers.filter((broker) => broker.alive).length;
@@ -62,11 +62,11 @@ function health({ problems, brokers, partitions, topics, controller }) {
       h('h2', null, title),
       tone === 'good' && muted('Every broker responds and every replica is in sync.'),
     ),
-    problems.length > 0 &&
+    problems.length + warnings.length > 0 &&
       h(
         'ul.problems',
         null,
-        problems.map(({ kind, message }) =>
+        [...problems, ...warnings].map(({ kind, message }) =>
           h('li', null, h('strong', null, words(kind)), h('span', null, prose(message))),
         ),
       ),

@@ -335,12 +335,25 @@ class GroupCoordinatorTest {
         fixture.raft.leadReady(1);
         fixture.submit(commit(0, 7), 0);
         fixture.raft.commitAll();
-        fixture.clock.setWallMs(fixture.clock.millis() + 30L * 24 * 60 * 60 * 1_000);
+        fixture.clock.jumpAheadMs(30L * 24 * 60 * 60 * 1_000);
         fixture.submit(commit(1, 8), 0);
         fixture.raft.commitAll();
         fixture.tick(65_000);
         fixture.raft.commitAll();
         assertEquals(7, offset(fixture.read().state(), 0));
+    }
+
+    @Test
+    void offsetsCommittedAfterAClockIsCorrectedGetThePresentTime() {
+        fixture.raft.leadReady(1);
+        long nowMs = fixture.clock.millis();
+        fixture.clock.setWallMs(nowMs + 30L * 24 * 60 * 60 * 1_000);
+        fixture.submit(commit(0, 7), 0);
+        fixture.raft.commitAll();
+        fixture.clock.setWallMs(nowMs);
+        fixture.submit(commit(1, 8), 0);
+        fixture.raft.commitAll();
+        assertEquals(nowMs, fixture.read().state().lastTimeMs());
     }
 
     @Test
