@@ -377,9 +377,10 @@ public final class VirtualRun {
         phase(Phase.FINAL_READ);
         List<FinalReader> readers = new ArrayList<>();
         long finalReadMs = world.nowMs();
-        for (TopicPartition partition : checkedTopics().stream()
+        List<TopicPartition> partitions = checkedTopics().stream()
                 .flatMap(topic -> topic.partitions().stream())
-                .toList()) {
+                .toList();
+        for (TopicPartition partition : partitions) {
             VirtualClientProcess process = context.newProcess();
             FinalReader reader = new FinalReader(process, context.workload(), partition);
             // Joins no workload, since its operation count depends only on how much was written.
@@ -395,9 +396,10 @@ public final class VirtualRun {
             retention.expireEverything();
             await("expiry", "every record of the expiring topics has expired", SETTLE_MS, retention::hasEverythingExpired);
         }
-        for (WorkloadContext topic : hasTransactions ? checkedTopics() : List.<WorkloadContext>of()) {
+        if (hasTransactions) {
             VirtualClientProcess process = context.newProcess();
-            FinalCommittedReader reader = new FinalCommittedReader(process, topic);
+            FinalCommittedReader reader =
+                    new FinalCommittedReader(process, context.workload().withPartitions(partitions));
             process.start(reader, () -> 1);
             await("the final read with read_committed is complete", FINAL_READ_MS, reader::isDone);
         }

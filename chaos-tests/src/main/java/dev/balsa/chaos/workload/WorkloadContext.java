@@ -36,8 +36,8 @@ public record WorkloadContext(
         return new WorkloadContext(history, topic, partitions, group, new AtomicInteger(), new AtomicLong(1));
     }
 
-    /** @param others partitions of one topic, at least one */
-    WorkloadContext withPartitions(List<TopicPartition> others) {
+    /** @param others at least one; the first names the topic */
+    public WorkloadContext withPartitions(List<TopicPartition> others) {
         return new WorkloadContext(history, others.getFirst().topic(), others, group, processes, values);
     }
 
