@@ -106,7 +106,7 @@ public enum FaultKind {
 
     /** Whether the plan is suspended before this fault until {@code cluster health} succeeds, as an operator would wait. */
     public boolean awaitsHealth() {
-        return this == STRAY_COPY || (corruptsDisk() && OperatorScript.KINDS.contains(this));
+        return corruptsDisk() && OperatorScript.KINDS.contains(this);
     }
 
     /** Whether the target may lose fsynced data. */

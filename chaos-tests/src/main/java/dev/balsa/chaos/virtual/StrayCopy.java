@@ -1,13 +1,16 @@
 package dev.balsa.chaos.virtual;
 
 import dev.balsa.simulation.engine.InvariantViolation;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
- * A test of a backup: a copy of a broker's disk starts on another machine, out of the cluster's reach, and is recovered by
- * force. Then it restarts and can reach the cluster, which must keep its data and complete a {@link ServiceProbe} while
- * the copy runs.
+ * A test of a backup. A copy of a broker's disk, however far it lags, starts on another machine out of the cluster's
+ * reach and is recovered by force, either alone or with empty brokers, with which it must become healthy and serve. Then
+ * it restarts and can reach the live cluster, which must keep its data and serve while the copy runs.
  */
 final class StrayCopy {
     private static final long TIMEOUT_MS = 60_000;
@@ -15,52 +18,92 @@ final class StrayCopy {
 
     private final VirtualClientContext context;
     private final List<VirtualMachine> machines;
-    private final VirtualMachine copy;
-    private final int host;
+    private final VirtualMachine original;
+
+    /** The copy and the empty brokers, in the order of their ids. */
+    private final List<VirtualMachine> site = new ArrayList<>();
 
     StrayCopy(VirtualClientContext context, List<VirtualMachine> machines, VirtualMachine original) {
         this.context = context;
         this.machines = machines;
-        this.copy = original.copy();
-        this.host = Hosts.FIRST_COPY + original.id();
+        this.original = original;
     }
 
-    /** @param contactMs how long the copy can reach the cluster before the probe starts */
+    /** @param contactMs how long the copy can reach the cluster before the cluster is probed */
     void run(long contactMs, Runnable done) {
-        forEachLink(context.network()::cut);
-        copy.start();
-        VirtualClientProcess process = new VirtualClientContext(
-                        context.world(), context.network(), context.workload(), List.of(host), 1)
-                .newProcess();
-        new VirtualAdmin(process, context.workload(), List.of())
-                .recoverAlone(copy.id(), context.brokers(), () -> meetCluster(contactMs, done));
+        await(() -> original.image().topic(ServiceProbe.TOPIC) != null, () -> "the original has no metadata", () -> {
+            VirtualMachine copy = original.copy();
+            recover(copy, () -> meetCluster(copy, contactMs, done));
+        });
     }
 
-    private void meetCluster(long contactMs, Runnable done) {
-        context.world().trace().record(host, "copy", 0, "is recovered and can reach the cluster");
+    private void recover(VirtualMachine copy, Runnable then) {
+        boolean isAlone = context.world().random("stray-copy").chance(0.5);
+        for (VirtualMachine machine : isAlone ? List.of(original) : machines) {
+            site.add(machine.id() == copy.id() ? copy : machine.emptyTwin());
+        }
+        forEachLink(context.network()::cut);
+        site.forEach(VirtualMachine::start);
+        VirtualClientContext clients = new VirtualClientContext(
+                context.world(),
+                context.network(),
+                context.workload(),
+                site.stream().map(VirtualMachine::host).toList(),
+                1);
+        VirtualClientProcess process = clients.newProcess();
+        VirtualAdmin admin = new VirtualAdmin(process, context.workload(), site);
+        if (isAlone) {
+            admin.recoverAlone(copy.id(), context.brokers(), then);
+            return;
+        }
+        admin.recover(() -> {
+            admin.whenHealthy(false, () -> {
+                process.stop();
+                probe(clients, "in the healthy copy", then);
+            });
+            process.start(admin, admin::pauseMs);
+        });
+    }
+
+    private void meetCluster(VirtualMachine copy, long contactMs, Runnable done) {
+        context.world().trace().record(copy.host(), "copy", 0, "is recovered and can reach the cluster");
         copy.kill();
         forEachLink(context.network()::heal);
         copy.start();
-        after(contactMs, () -> awaitService(ServiceProbe.start(context), context.world().nowMs() + TIMEOUT_MS, done));
+        after(
+                contactMs,
+                () -> probe(context, "in the live cluster", () -> {
+                    site.forEach(VirtualMachine::kill);
+                    done.run();
+                }));
     }
 
-    private void awaitService(ServiceProbe probe, long deadlineMs, Runnable done) {
+    private void probe(VirtualClientContext clients, String where, Runnable then) {
+        ServiceProbe probe = ServiceProbe.start(clients);
+        await(probe::isDone, () -> probe.lastFailure() + " " + where, then);
+    }
+
+    private void await(BooleanSupplier condition, Supplier<String> obstacle, Runnable then) {
+        await(condition, obstacle, context.world().nowMs() + TIMEOUT_MS, then);
+    }
+
+    private void await(BooleanSupplier condition, Supplier<String> obstacle, long deadlineMs, Runnable then) {
         machines.forEach(VirtualMachine::checkQuarantine);
-        if (probe.isDone()) {
-            copy.kill();
-            done.run();
+        if (condition.getAsBoolean()) {
+            then.run();
         } else if (context.world().nowMs() > deadlineMs) {
-            throw new InvariantViolation(
-                    "stray-copy", "While a recovered copy ran for " + TIMEOUT_MS + " ms, " + probe.lastFailure());
+            throw new InvariantViolation("stray-copy", "After " + TIMEOUT_MS + " ms, " + obstacle.get());
         } else {
-            after(POLL_MS, () -> awaitService(probe, deadlineMs, done));
+            after(POLL_MS, () -> await(condition, obstacle, deadlineMs, then));
         }
     }
 
     private void forEachLink(BiConsumer<Integer, Integer> action) {
-        for (VirtualMachine machine : machines) {
-            action.accept(host, machine.id());
-            action.accept(machine.id(), host);
+        for (VirtualMachine stray : site) {
+            for (VirtualMachine live : machines) {
+                action.accept(stray.host(), live.host());
+                action.accept(live.host(), stray.host());
+            }
         }
     }
 

@@ -112,16 +112,22 @@ final class VirtualMachine {
         return id;
     }
 
-    private int host() {
+    int host() {
         return firstHost + id;
     }
 
-    /** Returns a stopped machine with a crash-consistent copy of the disk, configured with no address of the cluster. */
+    /** Returns a stopped machine with this broker's id and an empty disk, configured with no address of the cluster. */
+    VirtualMachine emptyTwin() {
+        VirtualMachine twin = new VirtualMachine(world, network, id, Hosts.FIRST_COPY, brokers, (_, _) -> {});
+        twin.extraOptions.putAll(extraOptions);
+        return twin;
+    }
+
+    /** As {@link #emptyTwin}, but with a crash-consistent copy of the disk. */
     VirtualMachine copy() {
-        VirtualMachine copy = new VirtualMachine(world, network, id, Hosts.FIRST_COPY, brokers, (_, _) -> {});
+        VirtualMachine copy = emptyTwin();
         copy.disk = disk.afterPowerCut(random);
         copy.state = state.crashed(Integer.MAX_VALUE);
-        copy.extraOptions.putAll(extraOptions);
         return copy;
     }
 
