@@ -44,7 +44,8 @@ public final class Access {
     }
 
     /**
-     * Like {@link #denial}, for a resource whose name is not in the request. The denial names it only if the principal may describe it.
+     * Like {@link #denial}, for a resource whose name is not in the request. The denial names it only if the principal
+     * may describe it.
      *
      * @param alias stands for the resource otherwise
      */

@@ -101,8 +101,9 @@ public final class AccessControl implements MetadataListener {
     /**
      * Returns the current rights of a request's principal.
      *
-     * @throws FailureException {@code CREDENTIALS_INVALID} if its password is no longer valid, {@code AUTHENTICATION_UNAVAILABLE} if the
-     *     token of a forwarded request has expired, or {@code NO_LEADER} while a restarted broker catches up
+     * @throws FailureException {@code CREDENTIALS_INVALID} if its password is no longer valid,
+     *     {@code AUTHENTICATION_UNAVAILABLE} if the token of a forwarded request has expired, or {@code NO_LEADER}
+     *     while a restarted broker catches up
      */
     public Access of(RequestContext context) throws FailureException {
         Principal principal = context.principal();

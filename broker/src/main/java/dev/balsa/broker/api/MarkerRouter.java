@@ -20,8 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * Routes transaction markers to the leaders of their participants, with one request per broker. Those that fail are sent
- * once more through one of the {@link Intermediaries}. Thread-safe.
+ * Routes transaction markers to the leaders of their participants, with one request per broker. Those that fail are
+ * sent once more through one of the {@link Intermediaries}. Thread-safe.
  */
 public final class MarkerRouter implements MarkerSender {
     /** Short, because a leader that is cut off does not respond, and its successor is elected within that time. */
@@ -128,7 +128,7 @@ public final class MarkerRouter implements MarkerSender {
         });
     }
 
-    /** Returns the error of each marker, if any. Without a known leader, the local replica may just have been elected. */
+    /** Returns the error of each marker, if any. Without a known leader, it tries the local replicas. */
     private CompletableFuture<List<Optional<Failure>>> write(int targetId, List<Remote> remotes, boolean relay) {
         List<Delivery> deliveries = remotes.stream().map(Remote::delivery).toList();
         if (targetId != LeaderAddress.UNKNOWN_ID) {

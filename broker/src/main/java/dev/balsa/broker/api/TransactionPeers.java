@@ -13,11 +13,15 @@ import java.util.concurrent.CompletableFuture;
 public interface TransactionPeers {
     /** Calls {@link ParticipantRegistrar#registerLocally} or {@link ParticipantRegistrar#relay} on another broker. */
     CompletableFuture<Long> register(
-            int brokerId, TransactionIdentity transaction, List<GroupId> participants, boolean relay, long timeoutNanos);
+            int brokerId,
+            TransactionIdentity transaction,
+            List<GroupId> participants,
+            boolean relay,
+            long timeoutNanos);
 
     /**
-     * Calls {@link MarkerRouter#writeLocally} on another broker, or {@link MarkerRouter#relay}, and returns the error of
-     * each delivery, if any.
+     * Calls {@link MarkerRouter#writeLocally} on another broker, or {@link MarkerRouter#relay}, and returns the error
+     * of each delivery, if any.
      */
     CompletableFuture<List<Optional<Failure>>> writeMarkers(
             int brokerId, List<MarkerSender.Delivery> deliveries, boolean relay, long timeoutNanos);

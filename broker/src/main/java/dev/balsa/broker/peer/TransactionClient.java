@@ -38,7 +38,11 @@ public record TransactionClient(String clusterId, BrokerChannels peers, BrokerCh
         implements TransactionPeers {
     @Override
     public CompletableFuture<Long> register(
-            int brokerId, TransactionIdentity transaction, List<GroupId> participants, boolean relay, long timeoutNanos) {
+            int brokerId,
+            TransactionIdentity transaction,
+            List<GroupId> participants,
+            boolean relay,
+            long timeoutNanos) {
         RegisterParticipantsRequest.Builder request = RegisterParticipantsRequest.newBuilder()
                 .setClusterId(clusterId)
                 .setTransaction(TransactionMessages.message(transaction))

@@ -98,7 +98,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Closes the connection if its token has expired, it is idle, or it keeps scarce memory without making progress. */
+    /** Closes the connection if its token has expired, it is idle, or it keeps scarce memory without progress. */
     void checkTimeouts() {
         long nowNanos = System.nanoTime();
         long quietNanos = nowNanos - lastProgressNanos;
