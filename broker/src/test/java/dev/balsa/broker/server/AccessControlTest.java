@@ -21,6 +21,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.access.AuditLog;
+import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.testing.PrincipalEcho;
+import dev.balsa.broker.testing.TestContext;
 import dev.balsa.client.ClusterAuthorizationException;
 import dev.balsa.client.GroupAuthorizationException;
 import dev.balsa.client.TopicAuthorizationException;
@@ -49,6 +52,7 @@ import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import io.grpc.Metadata;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -239,6 +243,19 @@ class AccessControlTest {
                     .response();
             cluster.awaitPropagation();
         }
+    }
+
+    @Test
+    void aRelayedRequestKeepsItsCredential() {
+        Principal principal = new Principal("User:relayed", -7, 1_234);
+        byte[] response = cluster.brokers()
+                .broker(1)
+                .api()
+                .relay()
+                .forProtocol(PrincipalEcho.PROTOCOL)
+                .send(TestContext.forwarded(principal), 2, new byte[0], LONG.toNanos())
+                .join();
+        assertEquals(PrincipalEcho.describe(principal), new String(response, StandardCharsets.UTF_8));
     }
 
     @Test
