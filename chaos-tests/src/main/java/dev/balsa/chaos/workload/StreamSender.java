@@ -126,7 +126,9 @@ public final class StreamSender extends RawClient {
                     .findFirst()
                     .orElseGet(() -> newBatch(lane, acks));
             inFlight.add(new Attempt(request.getCorrelationId(), request.getWritesCount(), batch, hasFailed));
-            request.addWrites(batch.write().toBuilder().setResume(resumes));
+            // A wrong epoch fails one write in the middle of a pipeline.
+            int leaderEpoch = random.chance(0.05) ? Integer.MAX_VALUE : 0;
+            request.addWrites(batch.write().toBuilder().setResume(resumes).setLeaderEpoch(leaderEpoch));
         }
 
         void onResult(long correlationId, IndexedWriteResult indexed) {
