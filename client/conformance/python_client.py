@@ -2,6 +2,8 @@
 
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 from balsa import Acl, Admin, BalsaError, Consumer, Producer, Security, TopicPartition
 from harness import PATIENCE, equal, until
@@ -107,15 +109,65 @@ def test_automatic_commit_covers_only_processed_records(t):
     with consumer_of(t) as consumer:
         consumer.subscribe(t.name)
         equal([record.offset for _, record in zip(range(3), consumer)], [0, 1, 2])
-    equal(t.committed(), {0: 3})
+    equal(t.committed(), {0: 2})
 
     def crash():
         with consumer_of(t) as consumer:
             consumer.subscribe(t.name)
             raise ValueError(consumer.poll(PATIENCE)[0].offset)
 
-    equal(raised(crash, ValueError).args, (3,))
-    equal(t.committed(), {0: 3})
+    equal(raised(crash, ValueError).args, (2,))
+    equal(t.committed(), {0: 2})
+
+
+def test_close_in_another_thread_commits_no_unprocessed_record(t):
+    t.topic()
+    t.fill(numbers(0, 10))
+    consumer = consumer_of(t)
+    consumer.subscribe(t.name)
+    with ThreadPoolExecutor() as pool:
+        equal([pool.submit(consumer.poll, PATIENCE, 1).result()[0].offset for _ in range(3)], [0, 1, 2])
+        pool.submit(consumer.close).result()
+        equal(t.committed(), {0: 2})
+
+        consumer, offsets = consumer_of(t, auto_commit_interval=0.01), []
+        consumer.subscribe(t.name)
+        loop = pool.submit(lambda: [offsets.append(record.offset) for record in consumer])
+        try:
+            until(lambda: t.committed() == {0: 10}, "the loop waits for more records")
+        finally:
+            consumer.close()
+        loop.result(PATIENCE)
+    equal(offsets, list(range(2, 10)))
+
+
+def test_close_in_a_signal_handler_ends_the_loop(t):
+    t.topic()
+    t.fill(numbers(0, 1))
+    security = t.cluster.security and f"balsa.Security(**{t.cluster.security!r})"
+    program = f"""
+import balsa, signal
+consumer = balsa.Consumer({t.cluster.bootstrap!r}, security={security}, group={t.name!r}, auto_offset_reset="earliest")
+consumer.subscribe({t.name!r})
+signal.signal(signal.SIGALRM, lambda *_: consumer.close())
+for record in consumer:
+    signal.alarm(1)
+"""
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE)
+    equal(t.committed(), {0: 1})
+
+
+def test_records_of_an_abandoned_loop_or_interrupted_poll_are_returned_again(t):
+    t.topic()
+    t.fill(numbers(0, 10))
+    with consumer_of(t, auto_commit_interval=None) as consumer:
+        consumer.subscribe(t.name, on_revoke=lambda _: consumer.commit())
+        equal([next(iter(consumer)).offset for _ in range(2)], [0, 0])
+        consumer.commit()
+        with mock.patch("balsa._fetcher.decode", side_effect=KeyboardInterrupt):
+            raised(lambda: consumer.poll(PATIENCE), KeyboardInterrupt)
+        equal(consumer.poll(PATIENCE)[0].offset, 1)
+    equal(t.committed(), {0: 1})
 
 
 def test_slow_application_leaves_the_group_and_callback_errors_skip_nothing(t):

@@ -1,3 +1,4 @@
+import contextlib
 import logging
 import math
 import sys
@@ -33,7 +34,7 @@ def _ignore(_: list[TopicPartition]) -> None:
 
 
 class Consumer:
-    """Reads records, as a member of a group or from manually assigned partitions. Not thread-safe.
+    """Reads records, as a member of a group or from manually assigned partitions. Only close is thread-safe.
 
     Args:
         bootstrap: one or more host:port, comma-separated or as a list.
@@ -42,8 +43,8 @@ class Consumer:
         security: turns on TLS and identifies the client; None for plaintext.
         auto_offset_reset: where to start without a valid offset. With "none", poll raises NO_OFFSET or
             OFFSET_OUT_OF_RANGE. With "latest", a partition created after the subscription is read from its start.
-        auto_commit_interval: seconds between commits of the records that earlier polls returned; None disables them.
-            Automatic commits also precede a revocation and close.
+        auto_commit_interval: seconds between commits of the processed records; None disables them. Automatic commits
+            also precede a revocation and close. A record counts as processed once the next ones are requested.
         isolation_level: with "read_committed", poll omits aborted transactions and stops at the first open one.
         session_timeout: seconds without a heartbeat after which the coordinator removes this member.
         heartbeat_interval: seconds between heartbeats, which a background thread sends.
@@ -90,6 +91,13 @@ class Consumer:
         self._on_lost: RebalanceCallback = _ignore
         self._in_callback = False
         self._commit_sequence = 0
+        # The iterator that got the latest records; None for poll.
+        self._iterator: object = None
+        self._polling_thread: int | None = None
+        self._lock = threading.RLock()
+        # The number of nested _exclusive blocks.
+        self._depth = 0
+        self._closing = False
         self._closed = False
 
     def subscribe(
@@ -109,82 +117,73 @@ class Consumer:
         names = {topics} if isinstance(topics, str) else set(topics)
         if not self._options.group or not names:
             raise ValueError("subscribe needs a group and at least one topic; without a group, use assign")
-        self.unsubscribe()
-        self._on_assign, self._on_revoke, self._on_lost = on_assign, on_revoke, on_lost
-        self._cluster.watch(names, replace=True)
-        self._member = Member(self._cluster, self._options, names, self._wake.set)
+        with self._exclusive():
+            self.unsubscribe()
+            self._on_assign, self._on_revoke, self._on_lost = on_assign, on_revoke, on_lost
+            self._cluster.watch(names, replace=True)
+            self._member = Member(self._cluster, self._options, names, self._wake.set)
 
     def assign(self, partitions: Iterable[TopicPartition]) -> None:
         """Reads exactly these partitions, without joining the group. Those already assigned keep their positions."""
         wanted = [TopicPartition(*partition) for partition in partitions]
         if any(partition.partition < 0 for partition in wanted):
             raise ValueError("a partition number must not be negative")
-        self._check_usable()
-        if self._member:
-            self.unsubscribe()
-        for dropped in self._cursors.keys() - wanted:
-            del self._cursors[dropped]
-        for partition in wanted:
-            self._cursors.setdefault(partition, Cursor(partition))
-        self._cluster.watch((partition.topic for partition in wanted), replace=True)
+        with self._exclusive():
+            self._check_usable()
+            if self._member:
+                self.unsubscribe()
+            for dropped in self._cursors.keys() - wanted:
+                del self._cursors[dropped]
+            for partition in wanted:
+                self._cursors.setdefault(partition, Cursor(partition))
+            self._cluster.watch((partition.topic for partition in wanted), replace=True)
 
     def unsubscribe(self) -> None:
         """Gives up all partitions, and leaves the group."""
-        self._check_usable()
-        try:
-            if self._member is None:
-                self._auto_commit()
-            else:
-                self._remove(list(self._cursors), lost=not self._member.continues(self._membership))
-        finally:
-            self._cursors.clear()
-            if self._member:
-                self._member.close()
-            self._member = self._membership = None
+        with self._exclusive():
+            self._check_usable()
+            self._release()
 
     def assignment(self) -> set[TopicPartition]:
         return set(self._cursors)
 
     def poll(self, timeout: float = 1.0, max_records: int = 500) -> list[ConsumerRecord]:
-        """Returns the next records, or an empty list after timeout seconds. An exception never skips records."""
-        self._check_usable()
+        """Returns the next records, or an empty list after timeout seconds or on close.
+
+        The call declares the records of the previous poll processed. An exception never skips records.
+        """
+        with self._exclusive():
+            self._check_usable()
         if max_records < 1:
             raise ValueError(f"max_records is {max_records}; it must be at least 1")
-        if self._member is None and not self._cursors:
-            raise RuntimeError("the consumer has no partitions; call subscribe or assign first")
-        deadline = time.monotonic() + timeout
-        while True:
-            self._wake.clear()
-            if self._auto_commit_interval is not None and time.monotonic() >= self._next_auto_commit:
-                self._auto_commit()
-            if self._member:
-                self._rebalance(self._member)
-            self._check_metadata()
-            if self._member is None or (self._member.in_session and self._member.continues(self._membership)):
-                self._fetcher.advance(manual=self._member is None)
-                if records := self._fetcher.take(max_records):
-                    return records
-            if (remaining := deadline - time.monotonic()) <= 0:
-                return []
-            self._wake.wait(min(remaining, _TICK))
+        return self._poll(time.monotonic() + timeout, max_records, None)
 
     def __iter__(self) -> Iterator[ConsumerRecord]:
-        """Yields records until the consumer is closed. The position never passes a record that is to come."""
-        while not self._closed:
-            yield from self.poll(math.inf, max_records=1)
+        """Yields records until the consumer is closed. A record counts as processed once the loop asks for the next.
+
+        After an exception or break, the group receives that record again unless it was committed: in this consumer's
+        next loop or poll, or at the partition's next owner.
+        """
+        iterator = object()
+        while records := self._poll(math.inf, 1, iterator):
+            yield records[0]
 
     def commit(self, offsets: Mapping[TopicPartition, int] | None = None, timeout: float = 60.0) -> None:
-        """Commits the offsets of the next records to read, by default the positions, and waits for the response."""
-        commits = offset_commits(self._group_offsets(offsets))
-        for start in range(0, len(commits), MAX_COMMIT_OFFSETS):
-            request = CommitOffsetsRequest(group=self._options.group, offsets=commits[start:][:MAX_COMMIT_OFFSETS])
-            if self._membership:
-                self._commit_sequence += 1
-                request.member_id, request.member_epoch = self._membership.member_id, self._membership.epoch
-                request.commit_sequence = self._commit_sequence
-            for result in self._cluster.request(request, CommitOffsetsResponse, timeout).offsets:
-                if result.HasField("error"):
-                    raise of_partition(result.error)
+        """Commits the offsets of the next records to read, by default the positions, and waits for the response.
+
+        In a rebalance callback, which close can run at any moment, the default covers only processed records.
+        """
+        with self._exclusive():
+            commits = offset_commits(self._group_offsets(offsets))
+            for start in range(0, len(commits), MAX_COMMIT_OFFSETS):
+                request = CommitOffsetsRequest(group=self._options.group, offsets=commits[start:][:MAX_COMMIT_OFFSETS])
+                if self._membership:
+                    self._commit_sequence += 1
+                    request.member_id, request.member_epoch = self._membership.member_id, self._membership.epoch
+                    request.commit_sequence = self._commit_sequence
+                for result in self._cluster.request(request, CommitOffsetsResponse, timeout).offsets:
+                    if result.HasField("error"):
+                        raise of_partition(result.error)
 
     def group_offsets(self, offsets: Mapping[TopicPartition, int] | None = None) -> GroupOffsets:
         """Returns offsets for a transaction, by default the positions, with the membership that entitles to them."""
@@ -197,8 +196,9 @@ class Consumer:
         deadline = time.monotonic() + timeout
         while True:
             self._wake.clear()
-            self._fetcher.advance(manual=self._member is None)
-            cursor = self._cursor(partition)
+            with self._exclusive():
+                self._fetcher.advance(manual=self._member is None)
+                cursor = self._cursor(partition)
             if cursor.position is not None:
                 return cursor.position
             self._fetcher.raise_error(cursor)
@@ -234,19 +234,17 @@ class Consumer:
             self._cursor(partition).paused = False
 
     def close(self) -> None:
-        """Commits if automatic commits are enabled, leaves the group and disconnects.
+        """Commits the processed records if automatic commits are enabled, leaves the group and disconnects.
 
-        Does not commit while an exception is being handled: the last records may not have been processed.
+        The records of the last poll do not count as processed; call commit first if they are. Does not commit while an
+        exception is being handled. Another thread or a signal handler may call it, which ends a poll or loop. If it
+        interrupts a call of its own thread, the consumer closes when that call returns.
         """
-        if not self._closed:
-            self._check_usable()
-            if sys.exc_info()[0] is not None:
-                self._auto_commit_interval = None
-            try:
-                self.unsubscribe()
-            finally:
-                self._closed = True
-                self._cluster.close()
+        if sys.exc_info()[0] is not None:
+            self._auto_commit_interval = None
+        self._closing = True
+        if self._polling_thread != threading.get_ident():
+            self._close_if_requested()
 
     def __enter__(self) -> "Consumer":
         return self
@@ -254,11 +252,97 @@ class Consumer:
     def __exit__(self, *_: object) -> None:
         self.close()
 
+    @contextlib.contextmanager
+    def _exclusive(self) -> Iterator[None]:
+        """Defers a close by another thread, a signal handler or a callback until the end of the block."""
+        with self._lock:
+            self._depth += 1
+            try:
+                yield
+            finally:
+                self._depth -= 1
+                self._close_if_requested()
+
+    def _close_if_requested(self) -> None:
+        with self._lock:
+            if self._closing and not self._closed and not self._depth:
+                self._closed = True
+                try:
+                    self._release()
+                finally:
+                    self._cluster.close()
+
+    def _release(self) -> None:
+        try:
+            if self._member is None:
+                self._auto_commit()
+            else:
+                self._remove(list(self._cursors), lost=not self._member.continues(self._membership))
+        finally:
+            self._cursors.clear()
+            if self._member:
+                self._member.close()
+            self._member = self._membership = None
+
+    def _poll(self, deadline: float, max_records: int, iterator: object) -> list[ConsumerRecord]:
+        with self._exclusive():
+            self._check_outside_callback()
+            if self._polling_thread is not None:
+                raise RuntimeError("another call is already polling this consumer; wait for it or close the consumer")
+            # An abandoned iterator has not confirmed its record, even if the application goes on reading.
+            abandoned = self._iterator not in (None, iterator) and self._options.group
+            self._settle(redeliver=bool(abandoned))
+            self._iterator = iterator
+            if self._member is None and not self._cursors and not self._closing:
+                raise RuntimeError("the consumer has no partitions; call subscribe or assign first")
+        try:
+            self._polling_thread = threading.get_ident()
+            while not self._closing:
+                self._wake.clear()
+                records = self._take(max_records)
+                if records or (remaining := deadline - time.monotonic()) <= 0:
+                    return records
+                self._wake.wait(min(remaining, _TICK))
+            return []
+        except BaseException:
+            # A KeyboardInterrupt can arrive after the positions have moved.
+            with self._lock:
+                self._settle(redeliver=True)
+            raise
+        finally:
+            self._polling_thread = None
+            self._close_if_requested()
+
+    def _take(self, max_records: int) -> list[ConsumerRecord]:
+        with self._exclusive():
+            if self._closing:
+                return []
+            if self._auto_commit_interval is not None and time.monotonic() >= self._next_auto_commit:
+                self._auto_commit()
+            if self._member:
+                self._rebalance(self._member)
+            self._check_metadata()
+            if self._member and not (self._member.in_session and self._member.continues(self._membership)):
+                return []
+            self._fetcher.advance(manual=self._member is None)
+            return [] if self._closing else self._fetcher.take(max_records)
+
+    def _settle(self, redeliver: bool) -> None:
+        """Rewinds to the unprocessed records, or else declares them processed."""
+        for old in [cursor for cursor in self._cursors.values() if cursor.unprocessed is not None]:
+            if redeliver:
+                new = self._restart(old.partition)
+                new.position, new.reset_offset = old.unprocessed, old.reset_offset
+            old.unprocessed = None
+
     def _check_usable(self) -> None:
-        if self._closed:
+        self._check_outside_callback()
+        if self._closing:
             raise BalsaError("CLOSED", "the consumer is closed; create a new one")
+
+    def _check_outside_callback(self) -> None:
         if self._in_callback:
-            raise RuntimeError("a rebalance callback cannot poll, close or change the subscription")
+            raise RuntimeError("a rebalance callback cannot poll or change the subscription")
 
     def _check_metadata(self, topic: str | None = None) -> None:
         if error := self._cluster.refusal(topic):
@@ -272,11 +356,24 @@ class Consumer:
     def _group_offsets(self, offsets: Mapping[TopicPartition, int] | None) -> GroupOffsets:
         if not self._options.group:
             raise ValueError("committing needs a group; pass one to the constructor")
-        if offsets is None:
+        if offsets is None and self._in_callback:
+            offsets = self._processed()
+        elif offsets is None:
             offsets = {name: cursor.position for name, cursor in self._cursors.items() if cursor.position is not None}
         topic_ids = {name: self._cursor(name).topic_id for name in offsets if self._member or name in self._cursors}
+        for name, offset in offsets.items():
+            cursor = self._cursors.get(name)
+            if cursor and cursor.unprocessed is not None and offset > cursor.unprocessed:
+                cursor.unprocessed = offset if offset < (cursor.position or 0) else None
         member_id, epoch = (self._membership.member_id, self._membership.epoch) if self._membership else ("", 0)
         return GroupOffsets(self._options.group, dict(offsets), {}, member_id, epoch, topic_ids)
+
+    def _processed(self) -> dict[TopicPartition, int]:
+        return {
+            name: cursor.position if cursor.unprocessed is None else cursor.unprocessed
+            for name, cursor in self._cursors.items()
+            if cursor.position is not None
+        }
 
     def _restart(self, partition: TopicPartition) -> Cursor:
         old = self._cursor(partition)
@@ -327,10 +424,10 @@ class Consumer:
             self._in_callback = False
 
     def _auto_commit(self) -> None:
-        if self._auto_commit_interval is None:
+        if (interval := self._auto_commit_interval) is None:
             return
         try:
-            self.commit(timeout=_AUTO_COMMIT_TIMEOUT)
+            self.commit(self._processed(), _AUTO_COMMIT_TIMEOUT)
         except BalsaError as error:
             log.warning("An automatic commit of group %s failed: %s", self._options.group, error)
-        self._next_auto_commit = time.monotonic() + self._auto_commit_interval
+        self._next_auto_commit = time.monotonic() + interval

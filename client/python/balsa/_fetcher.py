@@ -30,6 +30,8 @@ class Cursor:
     topic_id: str = ""
     # The offset of the next record to return.
     position: int | None = None
+    # The offset of the first record that was returned but may not have been processed.
+    unprocessed: int | None = None
     # Where to start if there is no position; None for the committed offset.
     reset: OffsetReset | None = None
     paused: bool = False
@@ -102,6 +104,8 @@ class Fetcher:
                 self.raise_error(cursor)
         for cursor in sorted((cursor for cursor in active if cursor.buffer), key=lambda cursor: cursor.rank):
             while cursor.buffer and len(records) < limit:
+                if cursor.unprocessed is None:
+                    cursor.unprocessed = cursor.buffer[0].offset
                 records.append(decode(cursor.partition, cursor.buffer.popleft()))
                 cursor.position = records[-1].offset + 1 if cursor.buffer else cursor.next_offset
         return records

@@ -20,6 +20,7 @@ import { PartitionState, type OffsetReset } from './partition-state.js';
 import { checkOffset, nameOf, offsetsToWire, targetOf } from './records.js';
 import type { ConsumerRecord, GroupOffsets, PartitionOffset, TopicPartition } from './records.js';
 import { Condition, now, SerialQueue } from './sync.js';
+import { isCalledByStream, Unprocessed, type Reader } from './unprocessed.js';
 import { fromPartitionError } from './wire-errors.js';
 
 export interface ConsumerOptions extends ClientOptions {
@@ -78,6 +79,10 @@ interface Subscription {
 /** Prefetched records need no I/O, so a busy loop over them would otherwise starve the heartbeats. */
 const MAX_EVENT_LOOP_HOLD_MS = 50;
 
+function offsetIn(state: PartitionState, offset: PartitionState['position']): PartitionOffset[] {
+  return typeof offset === 'bigint' ? [{ ...targetOf(state), offset }] : [];
+}
+
 /** Reads partitions that a group or the application assigns. One task at a time may iterate or poll. */
 export class Consumer implements AsyncIterable<ConsumerRecord> {
   readonly #cluster: Cluster;
@@ -94,8 +99,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
   readonly #commits = new SerialQueue();
   readonly #inListener = new AsyncLocalStorage<true>();
   #subscription: Subscription | undefined;
-  /** The record that a `for await` loop has received but not finished. Automatic commits exclude it. */
-  #unfinished: PartitionOffset | undefined;
+  readonly #unprocessed = new Unprocessed();
   #commitSequence = 0n;
   #autoCommitAt = 0;
   #polling = false;
@@ -206,42 +210,43 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
 
   /**
    * Yields records until the consumer is closed. An automatic commit includes a record only after the loop has asked
-   * for the next one, so after an exception or `break`, `close` leaves that record to the partition's next owner.
+   * for the next one. After an exception or `break`, the group receives that record again unless it was committed: in
+   * this consumer's next loop or `poll`, or at the partition's next owner. A stream, such as `Readable.from`, asks
+   * for records ahead of their processing, so its records are committed only by `commit` with offsets.
    */
-  async *[Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord, void, undefined> {
-    for (;;) {
-      const [record] = await this.#poll(Infinity, 1, true);
-      if (!record) return;
-      yield record;
-    }
+  [Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord, void, undefined> {
+    const reader = { readsAhead: false };
+    if (isCalledByStream()) this.#onReadAhead(reader);
+    const records = this.#iterate(reader);
+    const next = records.next.bind(records);
+    let waiting = 0;
+    records.next = () => {
+      if (waiting++ > 0) this.#onReadAhead(reader);
+      return next().finally(() => waiting--);
+    };
+    return records;
   }
 
   /**
    * Resolves as soon as there are records; with none at the timeout or on `close`. Automatic commits treat the records
-   * as processed from the next `poll` or `close` on. A rejection loses no records, and the consumer remains usable.
+   * as processed from the next `poll` on, so call `commit` before `close` to include the last ones. A rejection loses
+   * no records, and the consumer remains usable.
    */
   async poll(timeoutMs: number): Promise<ConsumerRecord[]> {
     if (this.#closing) throw closedError();
-    return this.#poll(now() + duration('timeoutMs', timeoutMs), this.#maxPollRecords, false);
+    return this.#poll(now() + duration('timeoutMs', timeoutMs), this.#maxPollRecords);
   }
 
   /**
    * Commits the positions after all records returned so far, or the given offsets, each being that of the next record
    * to read. Commits take effect in the order of the calls. If one partition is rejected, the others are committed.
+   * In a rebalance callback, which `close` can run at any moment, the default covers only processed records.
    */
-  async commit(
-    offsets: readonly PartitionOffset[] = this.#positions([...this.#fetcher.states.values()]),
-  ): Promise<void> {
+  async commit(offsets: readonly PartitionOffset[] = this.#defaultOffsets()): Promise<void> {
     const coordinator = this.#requireGroup('commit');
     const member = this.#subscription?.member;
     if (offsets.length === 0) return;
-    const unfinished = this.#unfinished;
-    if (
-      unfinished &&
-      offsets.some((entry) => nameOf(entry) === nameOf(unfinished) && entry.offset > unfinished.offset)
-    ) {
-      this.#unfinished = undefined;
-    }
+    this.#confirm(offsets);
     if (member?.ended) throw amend(member.ended, { retriable: false });
     const request = { ...offsetsToWire(this.#groupOffsets(offsets)), commitSequence: member && ++this.#commitSequence };
     const deadline = this.#cluster.deadline();
@@ -253,17 +258,15 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
   }
 
   /** Returns offsets for a transaction, by default the positions, with the membership that entitles to them. */
-  groupOffsets(
-    offsets: readonly PartitionOffset[] = this.#positions([...this.#fetcher.states.values()]),
-  ): GroupOffsets {
+  groupOffsets(offsets: readonly PartitionOffset[] = this.#defaultOffsets()): GroupOffsets {
     if (this.#autoCommit) throw new TypeError('Automatic commits would bypass the transaction. Set autoCommit: false.');
+    this.#confirm(offsets);
     return this.#groupOffsets(offsets);
   }
 
   /** Returns all assigned partitions to their committed offsets. Call it after an aborted transaction. */
   seekToCommitted(): void {
     for (const state of this.#fetcher.states.values()) state.rewind();
-    this.#unfinished = undefined;
     this.#changed.notifyAll();
   }
 
@@ -271,7 +274,6 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
   seek(partition: TopicPartition, offset: bigint | 'earliest' | 'latest'): void {
     const position = typeof offset === 'string' ? oneOf('offset', offset, ['earliest', 'latest']) : checkOffset(offset);
     this.#state(partition).seek(position);
-    if (this.#unfinished && nameOf(this.#unfinished) === nameOf(partition)) this.#unfinished = undefined;
     this.#changed.notifyAll();
   }
 
@@ -309,14 +311,30 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
     await this.#closing;
   }
 
-  async #poll(deadline: number, maxRecords: number, iterating: boolean): Promise<ConsumerRecord[]> {
+  async *#iterate(reader: Reader): AsyncGenerator<ConsumerRecord, void, undefined> {
+    for (;;) {
+      const [record] = await this.#poll(Infinity, 1, reader);
+      if (!record) return;
+      yield record;
+    }
+  }
+
+  #onReadAhead(reader: Reader): void {
+    if (this.#autoCommit && !reader.readsAhead) {
+      const message = 'Automatic commits exclude records that are read ahead. Commit their offsets after processing.';
+      this.#cluster.warn(new BalsaError('READ_AHEAD', message));
+    }
+    reader.readsAhead = true;
+  }
+
+  async #poll(deadline: number, maxRecords: number, reader?: Reader): Promise<ConsumerRecord[]> {
     this.#checkOutsideListener();
     if (this.#polling) throw new Error('Another task is already polling or iterating over this consumer');
     if (!this.#closing && !this.#subscription && this.#fetcher.states.size === 0 && this.#transitions.idle) {
       throw new Error('Call subscribe or assign before reading records');
     }
     this.#polling = true;
-    this.#unfinished = undefined;
+    this.#unprocessed.onRead(reader, this.#coordinator !== undefined);
     try {
       if (now() - this.#yieldedAt > MAX_EVENT_LOOP_HOLD_MS || now() >= deadline) {
         await setImmediate();
@@ -330,7 +348,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
         } else {
           this.#autoCommitIfDue();
           const records = this.#subscription?.member.inSession === false ? [] : this.#fetcher.take(maxRecords);
-          if (iterating) this.#unfinished = records[0];
+          for (const record of records) this.#unprocessed.onReturned(this.#state(record), record.offset);
           if (records.length > 0 || now() >= deadline) return records;
           await this.#changed.wait(this.#autoCommit ? Math.min(deadline, this.#autoCommitAt) : deadline);
         }
@@ -402,7 +420,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
   /** A callback that throws may have failed to save its work, so it prevents the automatic commit. */
   async #revoke(states: PartitionState[]): Promise<void> {
     if (this.#subscription?.member.ended) {
-      for (const state of states) this.#fetcher.remove(state);
+      this.#remove(states);
       return this.#notify('onLost', states);
     }
     try {
@@ -410,7 +428,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
       if (this.#autoCommit) await this.#commitProcessed(states);
       await this.#commits.drained();
     } finally {
-      for (const state of states) this.#fetcher.remove(state);
+      this.#remove(states);
     }
   }
 
@@ -445,11 +463,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
   }
 
   async #commitProcessed(states: PartitionState[]): Promise<void> {
-    const unfinished = this.#unfinished;
-    const offsets = this.#positions(states).map((entry) =>
-      unfinished && nameOf(unfinished) === nameOf(entry) ? unfinished : entry,
-    );
-    await this.commit(offsets).catch((thrown: unknown) => {
+    await this.commit(this.#processed(states)).catch((thrown: unknown) => {
       const error = amend(thrown);
       this.#cluster.warn(new BalsaError(error.reason, `An automatic commit failed: ${error.message}`, error));
     });
@@ -472,10 +486,31 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
     };
   }
 
-  #positions(states: PartitionState[]): PartitionOffset[] {
-    return states.flatMap(({ topic, partition, position }) =>
-      typeof position === 'bigint' ? { topic, partition, offset: position } : [],
-    );
+  #defaultOffsets(): PartitionOffset[] {
+    const states = [...this.#fetcher.states.values()];
+    if (this.#inListener.getStore()) return this.#processed(states);
+    if (this.#unprocessed.isReadAhead) {
+      throw new TypeError('The positions include records that were read ahead. Pass the offsets to commit.');
+    }
+    return states.flatMap((state) => offsetIn(state, state.position));
+  }
+
+  #processed(states: PartitionState[]): PartitionOffset[] {
+    return states.flatMap((state) => offsetIn(state, this.#unprocessed.firstOffset(state) ?? state.position));
+  }
+
+  #confirm(offsets: readonly PartitionOffset[]): void {
+    for (const entry of offsets) {
+      const state = this.#fetcher.states.get(nameOf(entry));
+      if (state) this.#unprocessed.confirm(state, entry.offset);
+    }
+  }
+
+  #remove(states: PartitionState[]): void {
+    for (const state of states) {
+      this.#fetcher.remove(state);
+      this.#unprocessed.forget(state);
+    }
   }
 
   #setPaused(partitions: readonly TopicPartition[], paused: boolean): void {

@@ -13,6 +13,8 @@ export type ErrorReason =
   | 'BUFFER_FULL'
   /** A partition has no position, and `autoOffsetReset` is `none`. */
   | 'NO_OFFSET'
+  /** A warning: a stream reads ahead of the application, so automatic commits exclude its records. */
+  | 'READ_AHEAD'
   /** A transactional call is not allowed in the producer's current state, and had no effect. */
   | 'ILLEGAL_STATE'
   /** The client is closed. */

@@ -46,10 +46,10 @@ export class PartitionState implements TopicPartition {
     this.#records = [];
   }
 
-  /** Returns to the committed offset. */
-  rewind(): void {
+  /** Returns to an earlier offset, by default the committed one. */
+  rewind(position: bigint | 'committed' = 'committed'): void {
     const { resetOffset } = this;
-    this.seek('committed');
+    this.seek(position);
     this.resetOffset = resetOffset;
   }
 

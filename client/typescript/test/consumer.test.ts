@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
+import { Readable, Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { test } from 'node:test';
 import { FetchService } from '../src/gen/balsa/v1/fetch_pb.js';
 import { GroupService } from '../src/gen/balsa/v1/group_pb.js';
 import { MetadataService } from '../src/gen/balsa/v1/metadata_pb.js';
 import { OffsetService } from '../src/gen/balsa/v1/offset_pb.js';
+import type { Consumer, ConsumerRecord } from '../src/index.js';
 import { CONNECTION_LOST, Fixture, latch, numbered, pollUntil, read } from './support.js';
 
 const { groupHeartbeat, leaveGroup } = GroupService.method;
@@ -18,6 +21,71 @@ test('an automatic commit excludes the record on which the loop failed', async (
   }, /cannot process/);
   await consumer.close();
   assert.deepEqual(await fixture.committed(), [4n]);
+});
+
+test('the next loop starts with the record that the previous one left', async (t) => {
+  const fixture = await Fixture.start(t);
+  await fixture.write(numbered(10));
+  const consumer = fixture.consumer();
+  await consumer.subscribe([fixture.topic]);
+  for await (const { offset } of consumer) if (offset === 4n) break;
+  for await (const { offset } of consumer) {
+    assert.equal(offset, 4n);
+    await consumer.commit();
+    break;
+  }
+  assert.equal((await read(consumer, 1))[0], '5');
+  await consumer.close();
+  assert.deepEqual(await fixture.committed(), [5n]);
+});
+
+test('a commit in the callback of close excludes the record in progress', async (t) => {
+  const fixture = await Fixture.start(t);
+  await fixture.write(numbered(10));
+  const consumer = fixture.consumer({ autoCommit: false });
+  await consumer.subscribe([fixture.topic], { onRevoked: () => consumer.commit() });
+  for await (const { offset } of consumer) if (offset === 4n) await consumer.close();
+  assert.deepEqual(await fixture.committed(), [4n]);
+});
+
+async function* passThrough(records: AsyncIterable<ConsumerRecord>) {
+  for await (const record of records) yield record;
+}
+
+const STREAMS: Record<string, (consumer: Consumer, sink: Writable) => Promise<void>> = {
+  'Readable.from': (consumer, sink) => pipeline(Readable.from(consumer), sink),
+  'Readable.from with a generator': (consumer, sink) => pipeline(Readable.from(passThrough(consumer)), sink),
+  pipeline: (consumer, sink) => pipeline(consumer, sink),
+  'pipeline with a generator': (consumer, sink) => pipeline(consumer, passThrough, sink),
+};
+
+for (const [name, run] of Object.entries(STREAMS)) {
+  test(`${name}: records that were read ahead are not committed`, async (t) => {
+    const fixture = await Fixture.start(t);
+    await fixture.write(numbered(100));
+    const consumer = fixture.consumer({ autoCommitIntervalMs: 1 });
+    await consumer.subscribe([fixture.topic]);
+    const write = ({ offset }: ConsumerRecord, _: unknown, done: (error?: Error) => void) => {
+      if (offset === 4n) done(new Error('cannot process'));
+      else consumer.commit([{ ...fixture.first, offset: offset + 1n }]).then(() => done(), done);
+    };
+    await assert.rejects(run(consumer, new Writable({ objectMode: true, write })), /cannot process/);
+    await assert.rejects(consumer.commit(), /read ahead/);
+    await consumer.close();
+    assert.deepEqual(await fixture.committed(), [4n]);
+    assert.equal(fixture.warnings[0]?.reason, 'READ_AHEAD');
+  });
+}
+
+test('overlapping requests for records confirm none', async (t) => {
+  const fixture = await Fixture.start(t);
+  await fixture.write(numbered(10));
+  const consumer = fixture.consumer();
+  await consumer.subscribe([fixture.topic]);
+  const records = consumer[Symbol.asyncIterator]();
+  await Promise.all([records.next(), records.next(), records.next()]);
+  await consumer.close();
+  assert.deepEqual(await fixture.committed(), [0n]);
 });
 
 test('an explicit commit includes the current record, and close ends the loop', async (t) => {
