@@ -14,6 +14,7 @@ import dev.balsa.raft.core.Role;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.TestCluster.Broker;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Predicate;
@@ -374,6 +375,30 @@ class QuiescenceTest {
         cluster.run(1_000);
 
         assertFalse(serves(leader, GROUP));
+    }
+
+    @Test
+    void delayedPingResponseDoesNotExtendTheLease() {
+        Broker leader = start(16, 1);
+        List<GroupMessage> delayed = new ArrayList<>();
+        cluster.dropped = message -> {
+            if (message.message() instanceof RaftMessage.Pong) {
+                delayed.add(message);
+            }
+            return message.to().equals(leader.replica);
+        };
+        cluster.runUntil("both followers respond to a ping", 1_000, () -> delayed.size() >= 2);
+        List<GroupMessage> responses = List.copyOf(delayed);
+        long respondedTick = leader.listener(GROUP).group.status().tick();
+        long renewedTick = leader.listener(GROUP).group.status().quorumTick();
+
+        cluster.run(300);
+        leader.running().onMessages(responses);
+        cluster.run(10);
+
+        long quorumTick = leader.listener(GROUP).group.status().quorumTick();
+        assertTrue(quorumTick > renewedTick, "the responses renew the lease");
+        assertTrue(quorumTick <= respondedTick, "the lease starts before the followers responded");
     }
 
     @Test

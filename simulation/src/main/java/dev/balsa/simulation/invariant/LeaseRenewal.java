@@ -1,5 +1,6 @@
 package dev.balsa.simulation.invariant;
 
+import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
 import dev.balsa.simulation.cluster.RareState;
@@ -10,7 +11,8 @@ import java.util.TreeMap;
 
 /**
  * I17: a read lease never starts after the election of a later leader, so a deposed leader serves reads for at most one
- * election timeout. This holds at any clock rates, and after a refused connection has lifted stickiness.
+ * election timeout. This holds at any clock rates, and after a refused connection has lifted stickiness. Nor
+ * does a lease start after the last message to the leader was sent, however long that message was delayed.
  */
 final class LeaseRenewal extends Invariant {
     /** The first later leader that was elected while a node led {@code term}, and that node's tick at the time. */
@@ -20,9 +22,21 @@ final class LeaseRenewal extends Invariant {
     private final Map<Integer, SimNode> leaders = new TreeMap<>();
     private final Map<Integer, Deposed> deposed = new TreeMap<>();
 
+    /** By leader, its tick when a peer last sent it a message. */
+    private final Map<Integer, Long> addressedTicks = new TreeMap<>();
+
     LeaseRenewal(SimContext context) {
         super("I17");
         this.context = context;
+    }
+
+    @Override
+    public void onSend(SimNode node, Effects.Send send) {
+        for (SimNode leader : leaders.values()) {
+            if (leader.isLeader() && leader.status().self().equals(send.to())) {
+                addressedTicks.put(leader.number(), leader.status().tick());
+            }
+        }
     }
 
     @Override
@@ -37,6 +51,11 @@ final class LeaseRenewal extends Invariant {
         }
         if (node.isQuiescent() && status.quorumTick() > turn.before().quorumTick()) {
             context.reached(RareState.LEASE_RENEWED_BY_PING);
+            long addressedTick = addressedTicks.getOrDefault(node.number(), -1L);
+            if (status.configuration().voters().size() > 1 && status.quorumTick() > addressedTick) {
+                throw violated("n" + node.number() + " renews its lease as of tick " + status.quorumTick()
+                        + ", but no peer has sent it a message since tick " + addressedTick);
+            }
         }
         Deposed by = deposed.get(node.number());
         if (by != null && by.term() == status.term() && status.committedInTerm() && status.quorumTick() > by.tick()) {
