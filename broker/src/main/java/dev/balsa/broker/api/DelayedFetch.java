@@ -110,12 +110,17 @@ final class DelayedFetch {
                 partition.failure = e.failure();
             }
         }
-        if (request.linearizable()) {
-            awaitBarriers();
-        } else {
-            readFrom(0);
-        }
+        awaitBarriers();
     }
+
+    /**
+     * A deposed leader may still hold its lease. Only a quorum can confirm that an offset is beyond the end, and
+     * {@code OFFSET_OUT_OF_RANGE} makes the consumer give up its position.
+     */
+    private boolean needsBarrier(FetchApi.Partition requested, PartitionReplica replica) {
+        return request.linearizable() || requested.offset() > replica.view().highWatermark();
+    }
+
     /** The read barriers run concurrently, since each takes a round trip to a quorum. */
     private void awaitBarriers() {
         AtomicInteger pending = new AtomicInteger(1);
@@ -125,7 +130,7 @@ final class DelayedFetch {
             }
         };
         for (PartitionState partition : partitions) {
-            if (partition.replica != null) {
+            if (partition.replica != null && needsBarrier(partition.request, partition.replica)) {
                 pending.incrementAndGet();
                 partition.replica.awaitBarrier(deadlineNanos, countDown, failure -> {
                     partition.failure = failure;

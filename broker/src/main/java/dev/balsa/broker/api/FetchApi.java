@@ -129,12 +129,18 @@ public final class FetchApi {
         }
     }
     /**
+     * @param topicId the only topic of this name to read, or null for any
      * @param offset the first offset; if empty, the log start offset or, with {@code fromLatest}, the high watermark
      * @param untilEnd complete the stream at the high watermark as of the request
      * @param isolation with {@code READ_COMMITTED}, the last stable offset takes the place of the high watermark
      */
     public record Subscribe(
-            PartitionId partition, OptionalLong offset, boolean fromLatest, boolean untilEnd, Isolation isolation) {}
+            PartitionId partition,
+            @Nullable UUID topicId,
+            OptionalLong offset,
+            boolean fromLatest,
+            boolean untilEnd,
+            Isolation isolation) {}
     /** The front end's side of a subscription. Calls are never concurrent, and not on an event loop. */
     public interface Subscriber {
         /**
@@ -244,6 +250,10 @@ public final class FetchApi {
             replica = router.localLeader(request.partition());
         } catch (FailureException e) {
             throw PartitionSubscription.withPartition(e.failure(), request.partition());
+        }
+        Failure otherTopic = PartitionRouter.topicMismatch(replica, request.topicId());
+        if (otherTopic != null) {
+            throw PartitionSubscription.withPartition(otherTopic, request.partition());
         }
         if (subscriptions.incrementAndGet() > MAX_SUBSCRIPTIONS) {
             subscriptions.decrementAndGet();

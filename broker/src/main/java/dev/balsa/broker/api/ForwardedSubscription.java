@@ -75,7 +75,8 @@ final class ForwardedSubscription {
         }
         // The client has consumed the previous response by now.
         context.memory().releaseResponses();
-        List<FetchApi.Partition> partition = List.of(new FetchApi.Partition(request.partition(), offset, 0, 0));
+        List<FetchApi.Partition> partition =
+                List.of(new FetchApi.Partition(request.partition(), offset, 0, 0, request.topicId()));
         int maxWaitMs = offset >= endOffset ? 0 : MAX_WAIT_MS;
         try {
             orFail(api.fetch(

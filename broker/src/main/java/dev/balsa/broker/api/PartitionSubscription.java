@@ -83,7 +83,9 @@ final class PartitionSubscription implements CommitWaiter.Listener {
         context.memory().whenClosed(watch::close);
         lastSentNanos = clock.nanos();
         Runnable seek = () -> replica.bounds(bounds -> seek(request, bounds), this::fail);
-        if (request.untilEnd() || request.fromLatest()) {
+        if (request.untilEnd()
+                || request.fromLatest()
+                || request.offset().orElse(0) > replica.view().highWatermark()) {
             // The end offset must cover every record that any leader acknowledged before this request.
             replica.awaitBarrier(clock.nanos() + BARRIER_TIMEOUT_NANOS, seek, this::fail);
         } else {

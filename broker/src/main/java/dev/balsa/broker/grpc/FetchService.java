@@ -96,6 +96,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             boolean encoded = isEncoded(request.getFormat());
             FetchApi.Subscribe subscribe = new FetchApi.Subscribe(
                     CommonMessages.partition(request.getTarget()),
+                    GroupMessages.topicId(request.getTopicId()),
                     request.hasOffset() ? OptionalLong.of(request.getOffset()) : OptionalLong.empty(),
                     request.hasLatest(),
                     request.getUntilEnd(),

@@ -222,11 +222,24 @@ class FetchServiceTest {
     @Test
     void offsetOutOfRangeNamesTheRange() {
         append(Batches.plain("a"));
-        PartitionError error = error(fetch(request(5)));
+        RecordedCall<FetchRequest, FetchResponse> call = fetch(request(5));
+        world.group.tick(world.clock);
+        world.group.acknowledgeHeartbeat();
+        world.group.tick(world.clock);
+        PartitionError error = error(call);
         assertEquals("OFFSET_OUT_OF_RANGE", error.getReason());
         assertEquals(Status.Code.OUT_OF_RANGE.value(), error.getCode());
         assertEquals("1", error.getMetadataOrThrow("high_watermark"));
         assertEquals("0", error.getMetadataOrThrow("log_start_offset"));
+    }
+
+    @Test
+    void deposedLeaderWithALeaseDoesNotResetAConsumerOfItsSuccessor() {
+        append(Batches.plain("a"));
+        RecordedCall<FetchRequest, FetchResponse> call = fetch(request(5));
+        assertEquals(List.of("0 a"), values(data(fetch(request(0)))));
+        world.group.follow(2, 3);
+        assertEquals("NOT_LEADER", error(call).getReason());
     }
 
     @Test

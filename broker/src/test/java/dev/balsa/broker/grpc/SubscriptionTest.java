@@ -55,7 +55,16 @@ class SubscriptionTest {
     void startMayBeAnOffset() {
         append("a", "b", "c");
         assertEquals(List.of("b", "c"), values(subscribe(request().setOffset(1))));
-        subscribe(request().setOffset(9)).error(Status.Code.OUT_OF_RANGE, "OFFSET_OUT_OF_RANGE");
+        var beyond = subscribe(request().setOffset(9));
+        confirm();
+        beyond.error(Status.Code.OUT_OF_RANGE, "OFFSET_OUT_OF_RANGE");
+    }
+
+    @Test
+    void deposedLeaderWithALeaseDoesNotResetASubscriberOfItsSuccessor() {
+        var beyond = subscribe(request().setOffset(9));
+        world.group.follow(2, 3);
+        beyond.error(Status.Code.FAILED_PRECONDITION, "NOT_LEADER");
     }
 
     @Test

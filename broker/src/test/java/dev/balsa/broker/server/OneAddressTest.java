@@ -4,12 +4,14 @@ import static dev.balsa.broker.server.BrokerCalls.target;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchResponse;
 import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.GetTopicRequest;
 import dev.balsa.proto.v1.GroupHeartbeatRequest;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.GroupSubscription;
@@ -20,13 +22,17 @@ import dev.balsa.proto.v1.ProduceStreamRequest;
 import dev.balsa.proto.v1.Record;
 import dev.balsa.proto.v1.SubscribeRequest;
 import dev.balsa.proto.v1.SubscribeResponse;
+import dev.balsa.proto.v1.TopicServiceGrpc;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -123,6 +129,32 @@ class OneAddressTest {
             assertEquals(List.of("second"), next(bounded));
             assertFalse(bounded.hasNext());
             assertFalse(stub.subscribe(request.setLatest(true).build()).hasNext());
+        }
+    }
+
+    @Test
+    void subscriptionsAreBoundToTheTopicId() {
+        spread("bound");
+        String topicId = TopicServiceGrpc.newBlockingStub(brokers.channel(1))
+                .getTopic(GetTopicRequest.newBuilder().setName("bound").build())
+                .getTopic()
+                .getTopicId();
+        var stub = FetchServiceGrpc.newBlockingStub(brokers.channel(1));
+        for (int partition = 0; partition < 3; partition++) {
+            SubscribeRequest.Builder request = SubscribeRequest.newBuilder()
+                    .setTarget(target("bound", partition))
+                    .setOffset(0)
+                    .setUntilEnd(true);
+            assertEquals(
+                    List.of("first"),
+                    next(stub.subscribe(request.setTopicId(topicId).build())));
+            Iterator<SubscribeResponse> other =
+                    stub.subscribe(request.setTopicId(new UUID(1, 1).toString()).build());
+            assertEquals(
+                    Status.Code.NOT_FOUND,
+                    assertThrows(StatusRuntimeException.class, other::hasNext)
+                            .getStatus()
+                            .getCode());
         }
     }
 
