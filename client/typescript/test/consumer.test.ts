@@ -66,7 +66,7 @@ for (const [name, run] of Object.entries(STREAMS)) {
     const consumer = fixture.consumer({ autoCommitIntervalMs: 1 });
     await consumer.subscribe([fixture.topic]);
     const write = ({ offset }: ConsumerRecord, _: unknown, done: (error?: Error) => void) => {
-      if (offset === 4n) done(new Error('cannot process'));
+      if (offset === 4n) setImmediate(done, new Error('cannot process'));
       else consumer.commit([{ ...fixture.first, offset: offset + 1n }]).then(() => done(), done);
     };
     await assert.rejects(run(consumer, new Writable({ objectMode: true, write })), /cannot process/);

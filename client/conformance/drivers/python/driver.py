@@ -189,6 +189,12 @@ class ConsumerDriver:
     def seek(self, topic, partition, offset):
         self.client.seek(TopicPartition(topic, partition), offset)
 
+    def close(self):
+        # A commit in the callback of close would exclude the last poll.
+        if self.commit_on_revoke:
+            self.client.commit()
+        self.client.close()
+
     def position(self, topic, partition):
         return self.client.position(TopicPartition(topic, partition))
 
@@ -225,7 +231,8 @@ def main():
             if op in kinds:
                 drivers[name] = kinds[op](**command)
             elif op == "close":
-                drivers.pop(name).client.close()
+                driver = drivers.pop(name)
+                (driver if isinstance(driver, ConsumerDriver) else driver.client).close()
             else:
                 response = {"ok": getattr(drivers[name], op)(**command)}
         except BalsaError as error:

@@ -8,7 +8,10 @@ type Json = Record<string, any>;
 
 const admins = new Map<string, Admin>();
 const producers = new Map<string, { client: Producer; results: Promise<Json>[] }>();
-const consumers = new Map<string, { client: Consumer; listener: RebalanceListener; events: Json[] }>();
+const consumers = new Map<
+  string,
+  { client: Consumer; listener: RebalanceListener; events: Json[]; commitsOnRevoke?: boolean }
+>();
 
 const decode = (text: string | null) => (text === null ? null : Buffer.from(text, 'base64'));
 const encode = (bytes: Buffer | null) => bytes?.toString('base64') ?? null;
@@ -62,7 +65,7 @@ function createConsumer(command: Json): void {
       if (command.commit_on_revoke) await client.commit();
     },
   };
-  consumers.set(command.id, { client, listener, events });
+  consumers.set(command.id, { client, listener, events, commitsOnRevoke: command.commit_on_revoke });
 }
 
 async function execute(command: Json): Promise<unknown> {
@@ -197,6 +200,8 @@ async function execute(command: Json): Promise<unknown> {
     case 'commit':
       return consumer.client.commit();
     case 'close':
+      // A commit in the callback of close would exclude the last poll.
+      if (consumer?.commitsOnRevoke) await consumer.client.commit();
       for (const clients of [admins, producers, consumers]) clients.delete(id);
       return (admin ?? producer?.client ?? consumer.client).close();
     default:
