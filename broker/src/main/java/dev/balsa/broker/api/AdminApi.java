@@ -37,6 +37,7 @@ public final class AdminApi {
     private final MetadataSource metadata;
     private final PartitionRouter partitions;
     private final TopicVisibility visibility;
+    private final MetadataPropagation propagation;
     private final TopicDefaults defaults;
     private final int maxBatchBytes;
     private final AccessControl accessControl;
@@ -47,6 +48,7 @@ public final class AdminApi {
             MetadataSource metadata,
             PartitionRouter partitions,
             TopicVisibility visibility,
+            MetadataPropagation propagation,
             TopicDefaults defaults,
             int maxBatchBytes,
             AccessControl accessControl) {
@@ -56,6 +58,7 @@ public final class AdminApi {
         this.metadata = metadata;
         this.partitions = partitions;
         this.visibility = visibility;
+        this.propagation = propagation;
         this.defaults = defaults;
     }
     /** @param awaitLeaders wait up to 10 s for all partitions to elect leaders; succeeds even if they do not */
@@ -111,14 +114,19 @@ public final class AdminApi {
                         .thenCompose(_ -> changeTopic(context, command, false))
                         .thenApply(CommandResult.TopicChanged::topic));
     }
-    /** Completes when the deletion is committed. Brokers remove their replicas afterwards. */
+    /**
+     * Completes when the deletion is committed and the live brokers have applied it, or 2 s later. Until a broker has,
+     * it may acknowledge writes to the topic. Brokers remove their replicas afterwards.
+     */
     public CompletableFuture<?> deleteTopic(RequestContext context, String name) {
         return accessControl.audited(
                 context,
                 "DeleteTopic",
                 AclOperation.DELETE,
                 Resource.topic(name),
-                () -> controller.submit(context, new ControllerCommand.DeleteTopic(name), context.timeoutNanos()));
+                () -> controller
+                        .submit(context, new ControllerCommand.DeleteTopic(name), context.timeoutNanos())
+                        .thenCompose(_ -> propagation.await(context.timeoutNanos())));
     }
     /**
      * Fails with {@code UNKNOWN_TOPIC} if the topic does not exist.

@@ -98,6 +98,8 @@ record ApplicationLayer(
         TopicAutoCreation autoCreation = settings.createsTopicsAutomatically()
                 ? new TopicAutoCreator(metadata, control.controller::autoCreateTopic, visibility)
                 : TopicAutoCreation.DISABLED;
+        var propagation =
+                new MetadataPropagation(brokerId, metadata, control.session::isAlive, peers, threads.control(), clock);
         var api = new BrokerApi(
                 context.identity(),
                 new ProduceApi(
@@ -113,6 +115,7 @@ record ApplicationLayer(
                         metadata,
                         partitions,
                         visibility,
+                        propagation,
                         settings.topicDefaults(),
                         settings.partition().maxBatchBytes(),
                         access),
@@ -128,8 +131,7 @@ record ApplicationLayer(
                 context.faults().api(brokerId, access),
                 new SecurityApi(
                         controller,
-                        new MetadataPropagation(
-                                brokerId, metadata, control.session::isAlive, peers, threads.control(), clock),
+                        propagation,
                         access,
                         context.ports().ids(),
                         threads.calls()),

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.proto.fault.v1alpha1.DelayMessages;
 import dev.balsa.proto.fault.v1alpha1.DropMessages;
 import dev.balsa.proto.fault.v1alpha1.Fault;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
@@ -11,6 +12,7 @@ import dev.balsa.proto.fault.v1alpha1.InjectFaultRequest;
 import dev.balsa.proto.fault.v1alpha1.Pause;
 import dev.balsa.proto.v1.ClusterBroker;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
+import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.DescribeReplicationRequest;
 import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.GetClusterResponse;
@@ -178,6 +180,40 @@ class ClusterHealthTest {
                         .map(ReplicaProgress::getState)
                         .toList());
         assertEquals(offset + 1, partition.getHighWatermark());
+    }
+
+    @Test
+    void onlyABrokerThatIsReportedAsCutOffAcknowledgesWritesToADeletedTopic() {
+        BrokerCalls.create(brokers, 1, "single", 3, 1);
+        awaitHealthy();
+        List<Integer> leaders = BrokerCalls.metadata(brokers, 1).getTopicsList().stream()
+                .filter(topic -> topic.getName().equals("single"))
+                .flatMap(topic -> topic.getPartitionsList().stream())
+                .map(partition -> partition.getLeader().getLeaderId())
+                .toList();
+        int controller = BrokerCalls.cluster(brokers, 1).getControllerId();
+        int isolated = controller % 3 + 1;
+        int delayed = isolated % 3 + 1;
+        inject(isolated, Fault.newBuilder().setDropMessages(DropMessages.getDefaultInstance()));
+        inject(
+                controller,
+                Fault.newBuilder()
+                        .setDelayMessages(
+                                DelayMessages.newBuilder().addPeers(delayed).setDelayMs(200)));
+
+        var _ = TopicServiceGrpc.newBlockingStub(brokers.channel(controller))
+                .withDeadlineAfter(10, TimeUnit.SECONDS)
+                .deleteTopic(DeleteTopicRequest.newBuilder().setName("single").build());
+
+        assertEquals(
+                "UNKNOWN_TOPIC",
+                BrokerCalls.produce(brokers, delayed, "single", leaders.indexOf(delayed), "late")
+                        .getError()
+                        .getReason());
+        assertTrue(BrokerCalls.produce(brokers, isolated, "single", leaders.indexOf(isolated), "late")
+                .hasAppended());
+        assertFalse(BrokerCalls.cluster(brokers, controller).getHealthy());
+        assertFalse(BrokerCalls.cluster(brokers, isolated).getHealthy());
     }
 
     @Test
