@@ -41,6 +41,7 @@ public final class BrokerSession {
 
     private volatile boolean registered;
     private volatile long requiredVersion = Long.MAX_VALUE;
+    private volatile int fencedAtRegistration;
     private volatile Set<Integer> alive = Set.of();
 
     /**
@@ -91,11 +92,17 @@ public final class BrokerSession {
             }
             callInFlight = true;
         }
-        if (registered && !lacksKafkaEndpoint()) {
+        if (registered && !lacksKafkaEndpoint() && !mayAwaitLostEntry()) {
             heartbeat();
         } else {
             register();
         }
+    }
+
+    /** A forced recovery may have discarded the entries up to the registration before this broker applied them. */
+    private boolean mayAwaitLostEntry() {
+        MetadataImage image = metadata.image();
+        return image.version() < requiredVersion && image.fenced().size() != fencedAtRegistration;
     }
 
     /** Whether the feature level was raised after the controller had stored the registration without that address. */
@@ -114,9 +121,11 @@ public final class BrokerSession {
 
     private void register() {
         BrokerRegistration self = registration.get();
+        int fenced = metadata.image().fenced().size();
         var _ = link.register(self)
                 .whenComplete((version, thrown) -> onComplete(thrown, () -> {
                     requiredVersion = version;
+                    fencedAtRegistration = fenced;
                     registered = true;
                     LOG.info("registered as broker {} at {}", self.id(), self.endpoint());
                     return 0;

@@ -17,6 +17,7 @@ import dev.balsa.broker.coordinator.group.state.GroupRecord.PartitionsChanged;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.RebalanceCompleted;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.RebalanceRecorded;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.TransactionEnded;
+import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.proto.internal.v1.GroupOffsetsCommitted;
@@ -81,7 +82,10 @@ final class GroupRecordCodec {
             case GroupRemoved ignored ->
                 message.setGroupRemoved(dev.balsa.proto.internal.v1.GroupRemoved.getDefaultInstance());
             case GroupRecord.Classic classic -> ClassicCodec.write(classic, message);
-            case MetadataSeen seen -> message.getMetadataSeenBuilder().setVersion(seen.version());
+            case MetadataSeen seen ->
+                message.getMetadataSeenBuilder()
+                        .setVersion(seen.version().index())
+                        .setFencedDirectories(seen.version().fencedDirectories());
         }
         return message.build().toByteArray();
     }
@@ -154,7 +158,10 @@ final class GroupRecordCodec {
                         List.copyOf(
                                 GroupValueCodec.read(message.getOffsetsRemoved().getPartitionsList())));
             case GROUP_REMOVED -> new GroupRemoved(group);
-            case METADATA_SEEN -> new MetadataSeen(message.getMetadataSeen().getVersion());
+            case METADATA_SEEN ->
+                new MetadataSeen(new MetadataVersion(
+                        message.getMetadataSeen().getFencedDirectories(),
+                        message.getMetadataSeen().getVersion()));
             case CLASSIC_MEMBER_STORED -> ClassicCodec.read(group, message.getClassicMemberStored());
             case JOIN_PHASE_STARTED -> new GroupRecord.JoinPhaseStarted(group);
             case GENERATION_STARTED ->

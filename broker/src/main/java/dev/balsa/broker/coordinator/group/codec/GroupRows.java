@@ -5,6 +5,7 @@ import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Target;
@@ -116,7 +117,8 @@ public final class GroupRows {
                 StoredGroupCounters.newBuilder()
                         .setEpochFloor(state.epochFloor())
                         .setLastTimeMs(state.lastTimeMs())
-                        .setMetadataVersion(state.metadataVersion())
+                        .setMetadataVersion(state.metadataVersion().index())
+                        .setFencedDirectories(state.metadataVersion().fencedDirectories())
                         .build()
                         .toByteArray();
             case Row.OfGroup(String name) -> {
@@ -229,7 +231,7 @@ public final class GroupRows {
                     state.pending(),
                     message.getEpochFloor(),
                     message.getLastTimeMs(),
-                    message.getMetadataVersion());
+                    new MetadataVersion(message.getFencedDirectories(), message.getMetadataVersion()));
         }
 
         private void group(String name, StoredGroup message) throws GroupFormatException {

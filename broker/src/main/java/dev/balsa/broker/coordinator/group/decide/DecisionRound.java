@@ -103,7 +103,7 @@ public final class DecisionRound {
             }
         }
         reasons.clear();
-        if (!records.isEmpty() && catalog.version() > state.metadataVersion()) {
+        if (!records.isEmpty() && catalog.version().isAfter(state.metadataVersion())) {
             append(List.of(new MetadataSeen(catalog.version())));
         }
     }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import java.util.Collection;
 import java.util.UUID;
@@ -9,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 public interface TopicCatalog {
     record Topic(String name, UUID id, int partitions) {}
 
-    /** Returns a lower bound on the metadata log index that this view reflects. */
-    long version();
+    /** Returns a lower bound on the metadata that this view reflects. */
+    MetadataVersion version();
 
     @Nullable
     Topic byName(String name);

@@ -67,7 +67,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     /** With older metadata than its predecessor, a leader would treat new topics as deleted. */
     @Override
     public boolean isReady() {
-        return ports.topics().version() >= runtime.state().metadataVersion();
+        return !runtime.state().metadataVersion().isAfter(ports.topics().version());
     }
 
     /** A heartbeat renews the session on arrival, however long it is queued afterwards. */

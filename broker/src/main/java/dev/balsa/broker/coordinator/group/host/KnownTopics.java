@@ -3,6 +3,7 @@ package dev.balsa.broker.coordinator.group.host;
 import dev.balsa.broker.access.AclOperation;
 import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
+import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -23,22 +24,25 @@ public final class KnownTopics implements MetadataListener {
     private volatile VersionedCatalog current;
 
     /** Published atomically, so a reader never sees a version that is newer than the catalog. */
-    private record VersionedCatalog(long version, Catalog catalog) {}
+    private record VersionedCatalog(MetadataVersion version, Catalog catalog) {}
 
     public KnownTopics(MetadataImage loaded) {
-        this.current = new VersionedCatalog(loaded.version(), new Catalog(loaded));
+        this.current = new VersionedCatalog(versionOf(loaded), new Catalog(loaded));
     }
 
     public TopicCatalog catalog() {
         return current.catalog();
     }
 
-    /** Returns the locally applied metadata log index. */
-    long version() {
+    /** Returns the locally applied metadata version. */
+    MetadataVersion version() {
         return current.version();
     }
 
-    /** Calls {@code changed} on the metadata event loop whenever a topic is created, deleted or expanded, or ACLs change. */
+    /**
+     * Calls {@code changed} on the metadata event loop whenever a topic is created, deleted or expanded, ACLs change, or the
+     * cluster is recovered.
+     */
     void listen(Runnable changed) {
         listeners.add(changed);
     }
@@ -49,8 +53,9 @@ public final class KnownTopics implements MetadataListener {
 
     @Override
     public void onMetadataChange(MetadataDelta delta) {
-        long version = delta.image().version();
+        MetadataVersion version = versionOf(delta.image());
         if (delta.created().isEmpty()
+                && delta.image().fenced().equals(current.catalog().image().fenced())
                 && delta.deleted().isEmpty()
                 && delta.image().security().isSameAs(current.catalog().image().security())) {
             current = new VersionedCatalog(version, current.catalog());
@@ -60,10 +65,14 @@ public final class KnownTopics implements MetadataListener {
         }
     }
 
+    private static MetadataVersion versionOf(MetadataImage image) {
+        return new MetadataVersion(image.fenced().size(), image.version());
+    }
+
     private record Catalog(MetadataImage image) implements TopicCatalog {
         @Override
-        public long version() {
-            return image.version();
+        public MetadataVersion version() {
+            return versionOf(image);
         }
 
         @Override

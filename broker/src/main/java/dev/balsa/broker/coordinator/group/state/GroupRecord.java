@@ -96,8 +96,8 @@ public sealed interface GroupRecord {
 
     record GroupRemoved(String group) implements GroupRecord {}
 
-    /** Records the metadata log index on which the coordinator's decisions are based from here on. */
-    record MetadataSeen(long version) implements GroupRecord {
+    /** Records the metadata on which the coordinator's decisions are based from here on. */
+    record MetadataSeen(MetadataVersion version) implements GroupRecord {
         @Override
         public String group() {
             return "";

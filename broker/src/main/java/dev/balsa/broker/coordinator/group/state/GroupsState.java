@@ -30,15 +30,16 @@ import org.pcollections.TreePMap;
  * @param epochFloor the highest epoch of any deleted group; a recreated group starts above it, which fences former
  *     members
  * @param lastTimeMs the latest record timestamp; decreases only after a wrong clock
- * @param metadataVersion the metadata log index that a leader must reach before it handles requests
+ * @param metadataVersion the metadata that a leader must reach before it handles requests
  */
 public record GroupsState(
         TreePMap<String, Group> groups,
         PendingOffsets pending,
         long epochFloor,
         long lastTimeMs,
-        long metadataVersion) {
-    public static final GroupsState EMPTY = new GroupsState(TreePMap.empty(), PendingOffsets.EMPTY, 0, 0, 0);
+        MetadataVersion metadataVersion) {
+    public static final GroupsState EMPTY =
+            new GroupsState(TreePMap.empty(), PendingOffsets.EMPTY, 0, 0, MetadataVersion.NONE);
 
     public @Nullable Group group(String name) {
         return groups.get(name);
@@ -67,7 +68,7 @@ public record GroupsState(
     private GroupsState apply(GroupRecord record) {
         return switch (record) {
             case MetadataSeen seen ->
-                new GroupsState(groups, pending, epochFloor, lastTimeMs, Math.max(metadataVersion, seen.version()));
+                new GroupsState(groups, pending, epochFloor, lastTimeMs, metadataVersion.max(seen.version()));
             case GroupRemoved removed -> {
                 Group group = existing(removed);
                 yield new GroupsState(

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import java.util.Collection;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -29,8 +30,8 @@ final class FixedTopics implements TopicCatalog {
     }
 
     @Override
-    public long version() {
-        return version;
+    public MetadataVersion version() {
+        return new MetadataVersion(0, version);
     }
 
     @Override

@@ -385,7 +385,7 @@ class GroupCoordinatorTest {
         fixture.raft.commitAll();
         Member updated = Objects.requireNonNull(longPoll.join().member());
         assertEquals(6, updated.assigned().size());
-        assertEquals(9, state().metadataVersion());
+        assertEquals(9, state().metadataVersion().index());
     }
 
     @Test
