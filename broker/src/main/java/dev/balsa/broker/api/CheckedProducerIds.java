@@ -51,6 +51,13 @@ public final class CheckedProducerIds implements ProducerIds {
         return id > 0 && (image.featureLevel() == FeatureLevel.BASELINE || id < image.plainProducerIdLimit());
     }
 
+    /** Returns whether the id was allocated before the latest forced recovery that the image knows. */
+    public static boolean predatesRecovery(long id, MetadataImage image) {
+        long serial = id >= FIRST_CHECKED_ID ? (id - FIRST_CHECKED_ID) >> CHECKSUM_BITS : id;
+        // A recovery raises the limit to the first serial number that follows it.
+        return !image.fenced().isEmpty() && serial < image.plainProducerIdLimit();
+    }
+
     private long id(long serial) {
         long checksum = ((serial + clusterHash) * MULTIPLIER) >>> (Long.SIZE - CHECKSUM_BITS);
         return FIRST_CHECKED_ID + (serial << CHECKSUM_BITS) + checksum;

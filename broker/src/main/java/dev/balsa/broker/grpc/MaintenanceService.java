@@ -94,7 +94,7 @@ public final class MaintenanceService extends MaintenanceServiceGrpc.Maintenance
                     .setTarget(CommonMessages.target(group.partition()))
                     .addAllLostVoters(group.lostVoters())
                     .setSourceBroker(source == null ? -1 : source.id().brokerId())
-                    .setEndOffset(source == null ? 0 : source.endOffset())
+                    .setEndOffset(source == null ? 0 : source.recoverableOffset())
                     .setBlockedBy(group.step() instanceof RecoveryStep.Blocked(String reason) ? reason : "");
         }
         return response.build();

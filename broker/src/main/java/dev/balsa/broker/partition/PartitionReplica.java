@@ -85,6 +85,7 @@ public final class PartitionReplica implements TransactionParticipant {
     private final SegmentPin pin;
     private final ReplicaCompaction compaction;
     private final ProducerSnapshots snapshots;
+    private final ReplicaRecovery recovery;
     private final Listener listener = new Listener();
 
     private final PartitionSettings settings;
@@ -136,6 +137,15 @@ public final class PartitionReplica implements TransactionParticipant {
         this.pin = new SegmentPin(
                 group, log.maintenance(), new StoredState(), ports.retention().settings());
         this.snapshots = new ProducerSnapshots(group.id(), producers, ports.producerStates(), compaction);
+        this.recovery = new ReplicaRecovery(group, log, producers, saver, state -> {
+            compaction.abandonFetch();
+            produces.onSnapshotInstalled(state);
+            publish();
+        });
+    }
+
+    public ReplicaRecovery recovery() {
+        return recovery;
     }
 
     public GroupId group() {

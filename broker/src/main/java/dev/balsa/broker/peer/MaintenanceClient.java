@@ -18,6 +18,7 @@ import dev.balsa.proto.internal.v1.ForceQuorumsRequest;
 import dev.balsa.proto.internal.v1.InspectBrokerRequest;
 import dev.balsa.proto.internal.v1.InspectBrokerResponse;
 import dev.balsa.proto.internal.v1.RecoveryServiceGrpc;
+import dev.balsa.proto.internal.v1.TruncateStatesRequest;
 import dev.balsa.raft.ReplicaId;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -114,6 +115,18 @@ public final class MaintenanceClient implements RecoveryPeers {
                 .addAllDirectories(RecoveryMessages.encode(directories))
                 .build();
         return call(recipient.brokerId(), RecoveryServiceGrpc.getFenceMethod(), request);
+    }
+
+    @Override
+    public CompletableFuture<?> truncateStates(ReplicaId recipient, List<RecoveryStep.TruncateState> groups) {
+        if (recipient.brokerId() == identity.brokerId()) {
+            return local.truncateStates(recipient, groups);
+        }
+        TruncateStatesRequest request = TruncateStatesRequest.newBuilder()
+                .setRecipient(RecoveryMessages.encode(recipient))
+                .addAllGroups(groups.stream().map(RecoveryMessages::encode).toList())
+                .build();
+        return call(recipient.brokerId(), RecoveryServiceGrpc.getTruncateStatesMethod(), request);
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.balsa.proto.internal.v1.InspectBrokerResponse;
 import dev.balsa.proto.internal.v1.InspectedReplica;
 import dev.balsa.proto.internal.v1.LogEntryId;
 import dev.balsa.proto.internal.v1.PlacedReplica;
+import dev.balsa.proto.internal.v1.TruncatedState;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.LogTail;
@@ -38,6 +39,16 @@ final class RecoveryMessages {
                 .setExpectedLast(encode(force.expectedLast()))
                 .setTerm(force.term())
                 .addAllLearners(encode(force.learners()))
+                .setRestartIndex(force.restartIndex())
+                .build();
+    }
+
+    static TruncatedState encode(RecoveryStep.TruncateState step) {
+        return TruncatedState.newBuilder()
+                .setGroupId(step.group().value())
+                .setTerm(step.term())
+                .setLastIndex(step.lastIndex())
+                .setEndOffset(step.endOffset())
                 .build();
     }
 
@@ -61,7 +72,9 @@ final class RecoveryMessages {
                 .setHalted(replica.halted())
                 .addAllVoters(encode(replica.voters()))
                 .setCommitIndex(replica.tail().commitIndex())
-                .setEndOffset(replica.endOffset());
+                .setEndOffset(replica.endOffset())
+                .setStateIndex(replica.stateIndex())
+                .setCompactedOffset(replica.compactedOffset());
         replica.tail().termEnds().forEach(end -> message.addTermEnds(encode(end)));
         if (replica.leader() != null) {
             message.setLeader(encode(replica.leader()));
@@ -90,7 +103,17 @@ final class RecoveryMessages {
                 recipient,
                 decode(message.getExpectedLast()),
                 message.getTerm(),
-                decode(message.getLearnersList()));
+                decode(message.getLearnersList()),
+                message.getRestartIndex());
+    }
+
+    static RecoveryStep.TruncateState decode(ReplicaId recipient, TruncatedState message) {
+        return new RecoveryStep.TruncateState(
+                new GroupId(message.getGroupId()),
+                recipient,
+                message.getTerm(),
+                message.getLastIndex(),
+                message.getEndOffset());
     }
 
     static List<ReplicaId> decode(List<PlacedReplica> messages) {
@@ -116,7 +139,9 @@ final class RecoveryMessages {
                         message.getTermEndsList().stream()
                                 .map(RecoveryMessages::decode)
                                 .toList()),
-                message.getEndOffset());
+                message.getEndOffset(),
+                message.getStateIndex(),
+                message.getCompactedOffset());
     }
 
     private static EntryId decode(LogEntryId message) {

@@ -10,6 +10,8 @@ import dev.balsa.proto.internal.v1.ForceQuorumsResponse;
 import dev.balsa.proto.internal.v1.InspectBrokerRequest;
 import dev.balsa.proto.internal.v1.InspectBrokerResponse;
 import dev.balsa.proto.internal.v1.RecoveryServiceGrpc;
+import dev.balsa.proto.internal.v1.TruncateStatesRequest;
+import dev.balsa.proto.internal.v1.TruncateStatesResponse;
 import dev.balsa.raft.ReplicaId;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
@@ -40,6 +42,17 @@ public final class RecoveryService extends RecoveryServiceGrpc.RecoveryServiceIm
                                 RecoveryMessages.decode(request.getRecipient()),
                                 RecoveryMessages.decode(request.getDirectoriesList()))
                         .thenApply(_ -> FenceResponse.getDefaultInstance()));
+    }
+
+    @Override
+    public void truncateStates(TruncateStatesRequest request, StreamObserver<TruncateStatesResponse> observer) {
+        ReplicaId recipient = RecoveryMessages.decode(request.getRecipient());
+        List<RecoveryStep.TruncateState> steps = request.getGroupsList().stream()
+                .map(group -> RecoveryMessages.decode(recipient, group))
+                .toList();
+        UnaryCalls.respond(
+                observer,
+                recovery.truncateStates(recipient, steps).thenApply(_ -> TruncateStatesResponse.getDefaultInstance()));
     }
 
     @Override

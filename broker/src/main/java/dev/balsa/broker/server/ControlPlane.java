@@ -148,8 +148,8 @@ final class ControlPlane {
                 threads.control(),
                 clock);
 
-        var localRecovery =
-                new LocalRecovery(storage.self(), replication.host, node::fence, metadata, context.wallClock());
+        var localRecovery = new LocalRecovery(
+                storage.self(), replication.host, machines.replicas, node::fence, metadata, context.wallClock());
         maintenancePeers = new MaintenanceClient(
                 identity, localRecovery, detector, addresses::endpoint, context.network().calls());
         recovery = new ClusterRecovery(

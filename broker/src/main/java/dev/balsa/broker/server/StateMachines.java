@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.CheckedProducerIds;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.cluster.health.BrokerReport;
 import dev.balsa.broker.cluster.leadership.Leadership;
@@ -186,6 +187,7 @@ final class StateMachines {
     private TransactionPorts transactionPorts() {
         return new TransactionPorts(
                 settings.transactions(context.ports().platform().heapBytes()),
+                producerId -> CheckedProducerIds.predatesRecovery(producerId, metadata.image()),
                 deliveries -> markers.send(deliveries),
                 group -> new StoredTransactions(storage.state(), storage.snapshots(), group),
                 context.threads().state(),

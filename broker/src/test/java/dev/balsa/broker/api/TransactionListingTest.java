@@ -107,6 +107,7 @@ class TransactionListingTest {
                 host,
                 new TransactionPorts(
                         new TransactionSettings(10_000, 60_000, 1 << 20),
+                        _ -> false,
                         _ -> List.of(),
                         group -> new StoredTransactions(store, TestState.snapshots(), group),
                         Runnable::run,

@@ -110,6 +110,12 @@ public final class MemoryProducerStates implements ProducerStateStore {
     }
 
     @Override
+    public void replaceLater(GroupId group, Saved state, Runnable whenDurable) {
+        replace(group, state);
+        whenDurable.run();
+    }
+
+    @Override
     public void delete(GroupId group) {
         groups.remove(group);
     }

@@ -118,4 +118,12 @@ public sealed interface Input {
      */
     record ForceQuorum(EntryId expectedLast, int term, List<ReplicaId> learners, List<? extends Proposal> proposals)
             implements Input {}
+
+    /**
+     * Like {@link ForceQuorum}, but replaces the log with a snapshot whose state the application has already stored.
+     *
+     * @param snapshot its index follows the log of every surviving replica, so that all of them install it. Its term is
+     *     chosen as for {@link ForceQuorum}, and this replica is its only voter
+     */
+    record ForceRestart(EntryId expectedLast, SnapshotMetadata snapshot) implements Input {}
 }

@@ -6,6 +6,7 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.liveness.GroupLiveness;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.Predecessor;
 import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.log.SnapshotMetadata;
@@ -178,6 +179,7 @@ public final class RaftCore {
                 yield role;
             }
             case Input.ForceQuorum force -> forceQuorum(force, out);
+            case Input.ForceRestart force -> forceRestart(force, out);
             case Input.Resign _ -> role instanceof LeaderRole leaderRole ? leaderRole.resign(out) : role;
         };
     }
@@ -198,12 +200,26 @@ public final class RaftCore {
         state.setDisk(disk);
     }
 
-    private RoleState forceQuorum(Input.ForceQuorum force, Effects out) {
+    private boolean mayForce(EntryId expectedLast, int term) {
         // A quiescent follower may still wait for its turn to give up on the leader.
         boolean isLeaderGone = state.liveness.isInSession() && state.liveness.isLapsed();
-        if ((state.leader() != null && !isLeaderGone)
-                || force.term() <= state.term()
-                || !force.expectedLast().equals(state.log.lastId())) {
+        return (state.leader() == null || isLeaderGone)
+                && term > state.term()
+                && expectedLast.equals(state.log.lastId());
+    }
+
+    private RoleState forceRestart(Input.ForceRestart force, Effects out) {
+        int term = force.snapshot().id().term();
+        if (!mayForce(force.expectedLast(), term)) {
+            return role;
+        }
+        state.adoptTerm(term, out);
+        state.installSnapshot(force.snapshot(), 0, out);
+        return CandidateRole.begin(state, out);
+    }
+
+    private RoleState forceQuorum(Input.ForceQuorum force, Effects out) {
+        if (!mayForce(force.expectedLast(), force.term())) {
             return role;
         }
         state.adoptTerm(force.term(), out);

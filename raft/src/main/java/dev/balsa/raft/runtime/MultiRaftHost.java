@@ -184,6 +184,15 @@ public final class MultiRaftHost implements RaftHost {
 
     /** Queues the input for the group, if it runs here. A later {@link #inspect} shows the outcome. */
     public void forceQuorum(GroupId id, Input.ForceQuorum force) {
+        force(id, force);
+    }
+
+    /** As {@link #forceQuorum}. */
+    public void forceRestart(GroupId id, Input.ForceRestart force) {
+        force(id, force);
+    }
+
+    private void force(GroupId id, Input force) {
         HostedGroup group = groups.get(id);
         if (group != null) {
             group.execute(() -> group.step(force));

@@ -152,17 +152,23 @@ public final class ClusterRecovery {
     private List<CompletableFuture<?>> restore(List<LostGroup> groups) {
         List<CompletableFuture<?>> calls = new ArrayList<>();
         SortedMap<ReplicaId, List<RecoveryStep.Force>> forced = new TreeMap<>();
+        SortedMap<ReplicaId, List<RecoveryStep.TruncateState>> truncated = new TreeMap<>();
         for (LostGroup group : groups) {
             switch (group.step()) {
                 case RecoveryStep.Force force ->
                     forced.computeIfAbsent(force.replica(), _ -> new ArrayList<>())
                             .add(force);
+                case RecoveryStep.TruncateState truncate ->
+                    truncated
+                            .computeIfAbsent(truncate.replica(), _ -> new ArrayList<>())
+                            .add(truncate);
                 case RecoveryStep.Reassign reassign ->
                     calls.add(submit(new ControllerCommand.ReassignPartition(
                             group.partition().topic(), group.partition().partition(), reassign.brokers(), false)));
                 case RecoveryStep.AwaitReplicas _, RecoveryStep.Blocked _ -> {}
             }
         }
+        truncated.forEach((broker, steps) -> calls.add(peers.truncateStates(broker, steps)));
         forced.forEach((broker, steps) -> calls.add(peers.force(broker, steps)));
         return calls;
     }

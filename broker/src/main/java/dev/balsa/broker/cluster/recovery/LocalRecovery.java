@@ -5,6 +5,9 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.MetadataRecordBatch;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.ReplicaRecovery;
+import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.statemachine.RecordProposal;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.raft.GroupId;
@@ -13,6 +16,9 @@ import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
+import dev.balsa.raft.log.EntryId;
+import dev.balsa.raft.log.SnapshotMetadata;
+import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.ReplicaInspection;
 import java.time.InstantSource;
@@ -28,6 +34,7 @@ public final class LocalRecovery {
 
     private final ReplicaId self;
     private final MultiRaftHost host;
+    private final Replicas partitions;
     private final DirectoryFence fence;
     private final MetadataSource metadata;
     private final InstantSource wallClock;
@@ -35,11 +42,13 @@ public final class LocalRecovery {
     public LocalRecovery(
             ReplicaId self,
             MultiRaftHost host,
+            Replicas partitions,
             DirectoryFence fence,
             MetadataSource metadata,
             InstantSource wallClock) {
         this.self = self;
         this.host = host;
+        this.partitions = partitions;
         this.fence = fence;
         this.metadata = metadata;
         this.wallClock = wallClock;
@@ -48,11 +57,9 @@ public final class LocalRecovery {
     public CompletableFuture<BrokerInspection> inspect() {
         // In this order, so that the reported logs are no older than the reported fence.
         return fenced().thenCompose(fenced -> host.inspect()
-                .thenApply(replicas -> new BrokerInspection(
-                        self,
-                        metadata.image().version(),
-                        fenced,
-                        replicas.stream().map(LocalRecovery::survivor).toList())));
+                .thenCompose(this::survivors)
+                .thenApply(survivors ->
+                        new BrokerInspection(self, metadata.image().version(), fenced, survivors)));
     }
 
     /** Completes once the directories are durably fenced. Fails if this broker is not the recipient. */
@@ -62,14 +69,36 @@ public final class LocalRecovery {
                 .thenRun(() -> LOG.warn("Cluster recovery fenced the data directories {}", directories));
     }
 
+    /** Completes once the states are durable. Fails if this broker is not the recipient. */
+    public CompletableFuture<?> truncateStates(ReplicaId recipient, List<RecoveryStep.TruncateState> steps) {
+        return checkRecipient(recipient)
+                .thenCompose(_ -> CompletableFuture.allOf(
+                        steps.stream().map(this::truncateState).toArray(CompletableFuture<?>[]::new)));
+    }
+
+    private CompletableFuture<?> truncateState(RecoveryStep.TruncateState step) {
+        PartitionReplica partition = partitions.find(step.group());
+        return partition == null
+                ? CompletableFuture.completedFuture(null)
+                : partition.recovery().truncateState(step.term(), step.lastIndex(), step.endOffset());
+    }
+
     /** Completes once the steps are queued. Fails if this broker is not the recipient. */
     public CompletableFuture<?> force(ReplicaId recipient, List<RecoveryStep.Force> steps) {
         return checkRecipient(recipient)
                 .thenCompose(_ -> fenced())
-                .thenAccept(fenced -> steps.forEach(step -> force(step, fenced)));
+                .thenCompose(fenced -> CompletableFuture.allOf(
+                        steps.stream().map(step -> force(step, fenced)).toArray(CompletableFuture<?>[]::new)));
     }
 
-    private void force(RecoveryStep.Force step, List<ReplicaId> fenced) {
+    private CompletableFuture<?> force(RecoveryStep.Force step, List<ReplicaId> fenced) {
+        // A transaction coordinator learns from the metadata that it may have been rolled back. The step is repeated.
+        if (!step.group().equals(GroupId.METADATA) && !metadata.image().fenced().containsAll(fenced)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        if (step.restartIndex() > 0) {
+            return restart(step);
+        }
         LOG.warn(
                 "Cluster recovery makes this broker the only voter of {}; any entries after {} are lost",
                 step.group(),
@@ -77,6 +106,30 @@ public final class LocalRecovery {
         List<Proposal> proposals = step.group().equals(GroupId.METADATA) ? List.of(fenceRecord(fenced)) : List.of();
         host.forceQuorum(
                 step.group(), new Input.ForceQuorum(step.expectedLast(), step.term(), step.learners(), proposals));
+        return CompletableFuture.completedFuture(null);
+    }
+
+    private CompletableFuture<?> restart(RecoveryStep.Force step) {
+        PartitionReplica partition = partitions.find(step.group());
+        return partition == null
+                ? CompletableFuture.completedFuture(null)
+                : partition
+                        .recovery()
+                        .prepareRestart(step.term(), step.restartIndex())
+                        .thenAccept(prepared -> prepared.ifPresent(context -> restart(step, context)));
+    }
+
+    private void restart(RecoveryStep.Force step, AppendState context) {
+        LOG.warn(
+                "Cluster recovery makes this broker the only voter of {}; any records from offset {} on are lost",
+                step.group(),
+                context.nextOffset());
+        SnapshotMetadata snapshot = new SnapshotMetadata(
+                new EntryId(step.restartIndex(), step.term()),
+                step.restartIndex(),
+                new Configuration(List.of(self), step.learners()),
+                context.encode());
+        host.forceRestart(step.group(), new Input.ForceRestart(step.expectedLast(), snapshot));
     }
 
     private CompletableFuture<List<ReplicaId>> fenced() {
@@ -100,7 +153,23 @@ public final class LocalRecovery {
                         .toException());
     }
 
-    private static Survivor survivor(ReplicaInspection replica) {
+    private CompletableFuture<List<Survivor>> survivors(List<ReplicaInspection> replicas) {
+        var survivors = replicas.stream().map(this::survivor).toList();
+        return CompletableFuture.allOf(survivors.toArray(CompletableFuture<?>[]::new))
+                .thenApply(
+                        _ -> survivors.stream().map(CompletableFuture::resultNow).toList());
+    }
+
+    private CompletableFuture<Survivor> survivor(ReplicaInspection replica) {
+        PartitionReplica partition = partitions.find(replica.group());
+        if (partition == null) {
+            return CompletableFuture.completedFuture(survivor(replica, 0, 0));
+        }
+        ReplicaRecovery recovery = partition.recovery();
+        return recovery.stateIndex().thenApply(index -> survivor(replica, index, recovery.compactedOffset()));
+    }
+
+    private static Survivor survivor(ReplicaInspection replica, long stateIndex, long compactedOffset) {
         RaftStatus status = replica.status();
         return new Survivor(
                 replica.group(),
@@ -111,6 +180,8 @@ public final class LocalRecovery {
                 status.role() == Role.HALTED,
                 status.configuration().voters(),
                 replica.tail(),
-                AppendState.after(replica.lastEntry()).nextOffset());
+                AppendState.after(replica.lastEntry()).nextOffset(),
+                stateIndex,
+                compactedOffset);
     }
 }

@@ -13,5 +13,7 @@ public interface RecoveryPeers {
 
     CompletableFuture<?> fence(ReplicaId recipient, Collection<ReplicaId> directories);
 
+    CompletableFuture<?> truncateStates(ReplicaId recipient, List<RecoveryStep.TruncateState> groups);
+
     CompletableFuture<?> force(ReplicaId recipient, List<RecoveryStep.Force> groups);
 }

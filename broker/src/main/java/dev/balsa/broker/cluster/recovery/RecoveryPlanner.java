@@ -7,9 +7,11 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -111,13 +113,22 @@ final class RecoveryPlanner {
         if (lostVoters.isEmpty() || replicas.stream().anyMatch(replica -> canLead(replica, replicas))) {
             return Optional.empty();
         }
+        Survivor source = source(replicas);
+        return Optional.of(new LostGroup(name, lostVoters, source, force(source, replicas)));
+    }
+
+    private static Survivor source(List<Survivor> replicas) {
         // Without a majority, the log with the latest term can lack a committed entry (Raft paper, figure 8).
-        Survivor source = replicas.stream()
+        Survivor bestLog = replicas.stream()
                 .filter(replica ->
                         replicas.stream().allMatch(other -> replica.tail().holdsCommitted(other.tail())))
                 .max(Survivor.BY_LOG.thenComparing(Survivor::isVoter))
                 .orElseThrow();
-        return Optional.of(new LostGroup(name, lostVoters, source, force(source, replicas)));
+        // A compacted prefix holds only committed records, and supersedes every log that ends before it.
+        return replicas.stream()
+                .filter(replica -> replica.compactedOffset() > bestLog.endOffset())
+                .max(Comparator.comparingLong(Survivor::compactedOffset))
+                .orElse(bestLog);
     }
 
     /** Brokers are inspected at different times, so the log of an active leader may appear shorter than those of its followers. */
@@ -188,14 +199,25 @@ final class RecoveryPlanner {
             }
             term = Math.max(term, replica.term());
         }
+        term = Math.addExact(term, TERM_GAP);
+        EntryId last = source.tail().last();
+        boolean restarts = source.compactedOffset() > source.endOffset();
+        long highestIndex = 0;
+        for (Survivor replica : replicas) {
+            highestIndex = Math.max(highestIndex, replica.tail().last().index());
+            // After a restart, the source's snapshot replaces the state of every other replica.
+            if (!restarts && replica.stateIndex() > last.index()) {
+                return new RecoveryStep.TruncateState(
+                        source.group(), replica.id(), term, last.index(), source.endOffset());
+            }
+        }
         // Observers become learners too, because they only know the lost voters to ask for the leader.
         List<ReplicaId> learners = replicas.stream()
                 .map(Survivor::id)
                 .filter(id -> !id.equals(source.id()))
                 .limit(Configuration.MAX_MEMBERS / 2)
                 .toList();
-        return new RecoveryStep.Force(
-                source.group(), source.id(), source.tail().last(), Math.addExact(term, TERM_GAP), learners);
+        return new RecoveryStep.Force(source.group(), source.id(), last, term, learners, restarts ? highestIndex + 1 : 0);
     }
 
     private List<Integer> lostBrokers(List<ReplicaId> voters) {

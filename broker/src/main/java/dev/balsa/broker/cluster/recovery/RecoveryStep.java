@@ -7,13 +7,28 @@ import java.util.List;
 
 /** The next action for a group without a live majority. */
 public sealed interface RecoveryStep {
-    /** Makes {@code replica} the only voter; the fields are those of {@link dev.balsa.raft.core.Input.ForceQuorum}. */
-    record Force(GroupId group, ReplicaId replica, EntryId expectedLast, int term, List<ReplicaId> learners)
+    /**
+     * Makes {@code replica} the only voter; the fields are those of {@link dev.balsa.raft.core.Input.ForceQuorum}.
+     *
+     * @param restartIndex if not 0, the log restarts after this index, at the end of the replica's compacted prefix
+     */
+    record Force(
+            GroupId group, ReplicaId replica, EntryId expectedLast, int term, List<ReplicaId> learners, long restartIndex)
             implements RecoveryStep {
         public Force {
             learners = List.copyOf(learners);
         }
     }
+
+    /**
+     * Removes lost entries from the producer state of a replica. Precedes {@link Force}.
+     *
+     * @param term that of the {@link Force}
+     * @param lastIndex the end of the source's log
+     * @param endOffset the offset after the source's last record
+     */
+    record TruncateState(GroupId group, ReplicaId replica, int term, long lastIndex, long endOffset)
+            implements RecoveryStep {}
 
     /** Assigns a partition whose brokers are all gone to these brokers, which then create empty replicas. */
     record Reassign(List<Integer> brokers) implements RecoveryStep {

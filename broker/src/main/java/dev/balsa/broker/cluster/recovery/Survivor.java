@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param serving the replica leads and has committed an entry of its term
  * @param voters in its latest configuration; empty if it has not heard from its group yet
  * @param endOffset the offset after its last record, committed or not
+ * @param stateIndex the last entry that its producer state reflects, which a snapshot can put ahead of its log; or 0
+ * @param compactedOffset the offset after its compacted prefix, which can be ahead of its log too; or 0
  */
 public record Survivor(
         GroupId group,
@@ -25,7 +27,9 @@ public record Survivor(
         boolean halted,
         List<ReplicaId> voters,
         LogTail tail,
-        long endOffset) {
+        long endOffset,
+        long stateIndex,
+        long compactedOffset) {
     /** The order of Raft's election restriction (paper, section 5.4.1). */
     static final Comparator<Survivor> BY_LOG = Comparator.comparing(
             survivor -> survivor.tail().last(),
@@ -33,6 +37,11 @@ public record Survivor(
 
     public Survivor {
         voters = List.copyOf(voters);
+    }
+
+    /** Returns the offset after the last record that this replica has, in its log or its compacted prefix. */
+    public long recoverableOffset() {
+        return Math.max(endOffset, compactedOffset);
     }
 
     boolean leads() {

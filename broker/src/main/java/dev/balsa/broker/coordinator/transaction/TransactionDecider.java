@@ -47,11 +47,20 @@ final class TransactionDecider {
 
     /** @param spare an unused producer id, for a new transactional id or one whose epochs are exhausted */
     TransactionReply decide(TransactionRequest request, OptionalLong spare) throws FailureException {
+        return decide(request, spare, false);
+    }
+
+    /**
+     * @param retiresProducerId a new owner gets the spare producer id, because a forced recovery may have lost epochs of
+     *     the current one that participants have already fenced
+     */
+    TransactionReply decide(TransactionRequest request, OptionalLong spare, boolean retiresProducerId)
+            throws FailureException {
         return switch (request) {
-            case TransactionRequest.Init init -> init(init, spare);
+            case TransactionRequest.Init init -> init(init, spare, retiresProducerId);
             case TransactionRequest.Register register -> register(register);
             case TransactionRequest.End end -> end(end, spare);
-            case TransactionRequest.BeginWrite begin -> beginWrite(begin, spare);
+            case TransactionRequest.BeginWrite begin -> beginWrite(begin, spare, retiresProducerId);
             case TransactionRequest.EndWrite end -> endWrite(end);
             case TransactionRequest.Abort abort ->
                 abortOpen(state.existing(abort.transactionalId()), Outcome.ABORTED_BY_OPERATOR);
@@ -61,7 +70,8 @@ final class TransactionDecider {
         };
     }
 
-    private TransactionReply init(TransactionRequest.Init init, OptionalLong spare) throws FailureException {
+    private TransactionReply init(TransactionRequest.Init init, OptionalLong spare, boolean retiresProducerId)
+            throws FailureException {
         int timeoutMs = timeoutMs(init.timeoutMs(), TransactionSettings.DEFAULT_TIMEOUT_MS);
         TransactionalId id = state.find(init.transactionalId());
         if (id != null
@@ -76,7 +86,7 @@ final class TransactionDecider {
         if (id != null && init.current() != null && !isOwner(id, init.current())) {
             throw TransactionErrors.fenced(id.name());
         }
-        TransactionalId taken = takeOver(init.transactionalId(), init.instanceId(), timeoutMs, spare);
+        TransactionalId taken = takeOver(init.transactionalId(), init.instanceId(), timeoutMs, spare, retiresProducerId);
         if (taken == null) {
             return new NeedsProducerId();
         }
@@ -93,7 +103,8 @@ final class TransactionDecider {
     }
 
     /** Returns the id with a new owner and a new epoch, or null if that takes a producer id and there is no spare. */
-    private @Nullable TransactionalId takeOver(String name, String instanceId, int timeoutMs, OptionalLong spare)
+    private @Nullable TransactionalId takeOver(
+            String name, String instanceId, int timeoutMs, OptionalLong spare, boolean retiresProducerId)
             throws FailureException {
         TransactionalId id = state.find(name);
         if (id == null) {
@@ -103,7 +114,7 @@ final class TransactionDecider {
             Owner first = new Owner(instanceId, (short) 0, timeoutMs, true);
             return spare.isEmpty() ? null : TransactionalId.create(name, spare.getAsLong(), first);
         }
-        ProducerEpoch next = successor(id.producer(), spare);
+        ProducerEpoch next = retiresProducerId ? firstEpochOf(spare) : successor(id.producer(), spare);
         if (next == null) {
             return null;
         }
@@ -116,9 +127,10 @@ final class TransactionDecider {
     }
 
     private static @Nullable ProducerEpoch successor(ProducerEpoch producer, OptionalLong spare) {
-        if (producer.epoch() < ProducerEpoch.MAX_USABLE) {
-            return producer.next();
-        }
+        return producer.epoch() < ProducerEpoch.MAX_USABLE ? producer.next() : firstEpochOf(spare);
+    }
+
+    private static @Nullable ProducerEpoch firstEpochOf(OptionalLong spare) {
         return spare.isEmpty() ? null : new ProducerEpoch(spare.getAsLong(), (short) 0);
     }
 
@@ -230,8 +242,8 @@ final class TransactionDecider {
                 transaction, "is not the current one; use the producer id and epoch of the last response");
     }
 
-    private TransactionReply beginWrite(TransactionRequest.BeginWrite begin, OptionalLong spare)
-            throws FailureException {
+    private TransactionReply beginWrite(
+            TransactionRequest.BeginWrite begin, OptionalLong spare, boolean retiresProducerId) throws FailureException {
         int timeoutMs = timeoutMs(begin.timeoutMs(), TransactionSettings.DEFAULT_WRITE_TIMEOUT_MS);
         String name = begin.transactionalId();
         WriteRequestId request = begin.request();
@@ -252,7 +264,7 @@ final class TransactionDecider {
             // Attempts share the transaction. Their batches have equal sequences, so the partitions deduplicate them.
             return new Next(id.producer());
         }
-        TransactionalId taken = takeOver(name, "", timeoutMs, spare);
+        TransactionalId taken = takeOver(name, "", timeoutMs, spare, retiresProducerId);
         if (taken == null) {
             return new NeedsProducerId();
         }

@@ -9,16 +9,19 @@ import java.time.InstantSource;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 
 /**
  * Dependencies of the transaction coordinators.
  *
+ * @param predatesRecovery whether a producer id was allocated before the latest forced recovery
  * @param worker runs blocking disk I/O serially
  * @param leadership notified of each role, term or leader change, on the event loop
  * @param fatal stops the broker with the given reason; called on any thread
  */
 public record TransactionPorts(
         TransactionSettings settings,
+        LongPredicate predatesRecovery,
         MarkerSender markers,
         Function<GroupId, StoredTransactions> stores,
         Executor worker,

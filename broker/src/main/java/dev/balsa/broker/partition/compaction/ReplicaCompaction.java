@@ -73,7 +73,7 @@ public final class ReplicaCompaction implements CleanableReplica, ProducerSnapsh
     public void update() {
         producers.onCompacted(log.compacted().endOffset());
         CompactionState state = producers.compaction();
-        if (isHalted || (!state.isCompacted() && whenFetched == null)) {
+        if (isHalted || (!state.isCompacted() && whenFetched == null && !isSubmitted)) {
             return;
         }
         if (state.isCompacted()) {
@@ -93,8 +93,7 @@ public final class ReplicaCompaction implements CleanableReplica, ProducerSnapsh
     public void onMembersChanged() {
         RaftStatus status = group.status();
         if (status.role() == Role.LEADER) {
-            snapshotOffset = 0;
-            whenFetched = null;
+            abandonFetch();
         }
         if (isSubmitted) {
             peers = Stream.of(
@@ -108,9 +107,15 @@ public final class ReplicaCompaction implements CleanableReplica, ProducerSnapsh
         }
     }
 
+    /** Stops obtaining the prefix of a staged snapshot, which is then never installed. */
+    public void abandonFetch() {
+        snapshotOffset = 0;
+        whenFetched = null;
+    }
+
     /**
-     * Halts a leader whose prefix is ahead of its log, since the prefix would hide new records. Only a forced recovery in the
-     * middle of a snapshot transfer elects such a replica.
+     * Halts a leader whose prefix is ahead of its log, since the prefix would hide new records. A forced recovery restarts
+     * the log of such a replica after the prefix.
      *
      * @param highWatermark after an entry of this leader's term
      */

@@ -2,6 +2,7 @@ package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.raft.GroupId;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** Periodically saves committed producer state, with at most one write in flight. Event loop only. */
@@ -16,6 +17,7 @@ public final class ProducerStateSaver {
     private long tickNanos;
     private long savedNanos;
     private boolean saving;
+    private long replacedIndex;
 
     public ProducerStateSaver(
             GroupId group, CommittedProducers producers, ProducerStateStore store, Consumer<Runnable> loop) {
@@ -29,6 +31,32 @@ public final class ProducerStateSaver {
     /** The installed state is already stored. */
     public void onSnapshotInstalled() {
         savedIndex = producers.appliedIndex();
+    }
+
+    public boolean isSaving() {
+        return saving;
+    }
+
+    /** Durably replaces the stored state. No save may be in flight, and the caller must restore this state next. */
+    public CompletableFuture<Void> replace(ProducerStateStore.Saved state) {
+        CompletableFuture<Void> durable = new CompletableFuture<>();
+        saving = true;
+        replacedIndex = producers.appliedIndex();
+        savedIndex = state.appliedIndex();
+        store.replaceLater(
+                group,
+                state,
+                () -> loop.accept(() -> {
+                    saving = false;
+                    replacedIndex = 0;
+                    durable.complete(null);
+                }));
+        return durable;
+    }
+
+    /** The applied index of the state that is being {@link #replace replaced}, which a crash brings back; else 0. */
+    public long replacedIndex() {
+        return replacedIndex;
     }
 
     public void onApplied(PartitionSettings settings) {

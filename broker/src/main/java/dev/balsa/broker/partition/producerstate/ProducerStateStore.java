@@ -51,6 +51,13 @@ public interface ProducerStateStore {
      */
     void replace(GroupId group, Saved state) throws IOException;
 
+    /**
+     * Like {@link #replace}, but does not block. The state may be older than the saved one.
+     *
+     * @param whenDurable as {@code whenSaved} of {@link #save}
+     */
+    void replaceLater(GroupId group, Saved state, Runnable whenDurable);
+
     /** Deletes the group's state, after any queued saves. Blocking. */
     void delete(GroupId group) throws IOException;
 

@@ -229,14 +229,29 @@ public final class StoredProducers implements ProducerStateStore {
 
     @Override
     public void replace(GroupId group, Saved state) throws IOException {
-        runOnWriter(() -> {
-            writeSnapshot(group, state);
-            StateBatch batch = replacement(group, state);
-            staging(group).discard(batch);
-            store.write(batch);
-            store.flush();
-            replaced.put(group, state.appliedIndex());
+        runOnWriter(() -> writeReplacement(group, state));
+    }
+
+    @Override
+    public void replaceLater(GroupId group, Saved state, Runnable whenDurable) {
+        writer.execute(() -> {
+            try {
+                writeReplacement(group, state);
+            } catch (IOException e) {
+                failed.accept("producer state cannot be written: " + e.getMessage());
+                return;
+            }
+            whenDurable.run();
         });
+    }
+
+    private void writeReplacement(GroupId group, Saved state) throws IOException {
+        writeSnapshot(group, state);
+        StateBatch batch = replacement(group, state);
+        staging(group).discard(batch);
+        store.write(batch);
+        store.flush();
+        replaced.put(group, state.appliedIndex());
     }
 
     private static StateBatch replacement(GroupId group, Saved state) {

@@ -34,6 +34,8 @@ class RecoveryPlannerTest {
                 false,
                 voters,
                 new LogTail(commitIndex, List.of(termEnds)),
+                0,
+                0,
                 0);
     }
 
@@ -97,8 +99,8 @@ class RecoveryPlannerTest {
     @Test
     void reachableLeaderOrHaltedReplicaBlocksRecovery() {
         LogTail tail = new LogTail(4, List.of(new EntryId(4, 1)));
-        Survivor following = new Survivor(GroupId.METADATA, id(1), 1, id(3), false, false, FIVE, tail, 0);
-        Survivor halted = new Survivor(GroupId.METADATA, id(1), 1, null, false, true, FIVE, tail, 0);
+        Survivor following = new Survivor(GroupId.METADATA, id(1), 1, id(3), false, false, FIVE, tail, 0, 0, 0);
+        Survivor halted = new Survivor(GroupId.METADATA, id(1), 1, null, false, true, FIVE, tail, 0, 0, 0);
         assertInstanceOf(RecoveryStep.Blocked.class, plan(following).getFirst().step());
         assertInstanceOf(RecoveryStep.Blocked.class, plan(halted).getFirst().step());
     }

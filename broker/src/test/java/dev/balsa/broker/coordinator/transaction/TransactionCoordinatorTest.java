@@ -273,6 +273,7 @@ class TransactionCoordinatorTest {
                     host,
                     new TransactionPorts(
                             new TransactionSettings(TIMEOUT_MS, EXPIRATION_MS, 1 << 20),
+                            _ -> false,
                             deliveries -> deliveries.stream()
                                     .map(TransactionCoordinatorTest.this::send)
                                     .toList(),

@@ -1,0 +1,94 @@
+package dev.balsa.broker.partition;
+
+import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
+import dev.balsa.broker.partition.producerstate.StateTruncation;
+import dev.balsa.log.entry.AppendState;
+import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.runtime.RaftGroup;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Prepares a partly copied replica for a forced recovery. Its producer state and its compacted prefix arrive before the
+ * log, so both can be ahead of every surviving log. Thread-safe.
+ *
+ * <p>A step has no effect if the replica knows a leader or has reached {@code forcedTerm}, so a late one is harmless.
+ * The caller inspects the replica again and repeats it.
+ */
+public final class ReplicaRecovery {
+    private final RaftGroup group;
+    private final PartitionLog log;
+    private final CommittedProducers producers;
+    private final ProducerStateSaver saver;
+    private final Consumer<Saved> restore;
+
+    /** @param restore replaces the state in memory; called on the event loop */
+    ReplicaRecovery(
+            RaftGroup group,
+            PartitionLog log,
+            CommittedProducers producers,
+            ProducerStateSaver saver,
+            Consumer<Saved> restore) {
+        this.group = group;
+        this.log = log;
+        this.producers = producers;
+        this.saver = saver;
+        this.restore = restore;
+    }
+
+    /** Returns the highest Raft index that the producer state reflects, in memory or after a crash. */
+    public CompletableFuture<Long> stateIndex() {
+        return CompletableFuture.supplyAsync(
+                () -> Math.max(producers.appliedIndex(), saver.replacedIndex()), group::execute);
+    }
+
+    /** Returns the offset after the compacted prefix, or 0. */
+    public long compactedOffset() {
+        return log.compacted().endOffset();
+    }
+
+    /** Removes the entries after {@code lastIndex}, which ends at {@code endOffset}, from the producer state. */
+    public CompletableFuture<?> truncateState(int forcedTerm, long lastIndex, long endOffset) {
+        return CompletableFuture.supplyAsync(
+                        () -> mayChange(forcedTerm) && producers.appliedIndex() > lastIndex
+                                ? replace(StateTruncation.truncate(producers, lastIndex, endOffset))
+                                : CompletableFuture.<Void>completedFuture(null),
+                        group::execute)
+                .thenCompose(durable -> durable);
+    }
+
+    /**
+     * Durably stores the state for a log that restarts after {@code lastIndex}, at the end of the compacted prefix.
+     *
+     * @return the context of that snapshot; empty if the step had no effect
+     */
+    public CompletableFuture<Optional<AppendState>> prepareRestart(int forcedTerm, long lastIndex) {
+        return CompletableFuture.supplyAsync(() -> restart(forcedTerm, lastIndex), group::execute)
+                .thenCompose(durable -> durable);
+    }
+
+    private CompletableFuture<Optional<AppendState>> restart(int forcedTerm, long lastIndex) {
+        if (!mayChange(forcedTerm)) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        AppendState context =
+                new AppendState(compactedOffset(), 0, log.maintenance().deletedOffset(), 0);
+        return replace(StateTruncation.afterPrefix(lastIndex, context.nextOffset()))
+                .thenApply(_ -> Optional.of(context));
+    }
+
+    private boolean mayChange(int forcedTerm) {
+        RaftStatus status = group.status();
+        return status.leader() == null && status.term() < forcedTerm && !saver.isSaving();
+    }
+
+    private CompletableFuture<Void> replace(Saved state) {
+        CompletableFuture<Void> durable = saver.replace(state);
+        restore.accept(state);
+        return durable;
+    }
+}

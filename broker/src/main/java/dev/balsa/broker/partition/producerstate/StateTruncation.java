@@ -1,0 +1,90 @@
+package dev.balsa.broker.partition.producerstate;
+
+import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Adapts producer state to the log that a forced recovery keeps. A snapshot's state reflects entries that the follower
+ * has yet to receive, and these can be lost with the leader.
+ */
+public final class StateTruncation {
+    private StateTruncation() {}
+
+    /**
+     * Removes the lost entries from the state. A transaction that they ended keeps its outcome, so that aborted records
+     * stay hidden.
+     *
+     * @param lastIndex the last entry that is kept
+     * @param endOffset the offset after its last record
+     */
+    public static Saved truncate(CommittedProducers producers, long lastIndex, long endOffset) {
+        Saved state = producers.snapshot();
+        return new Saved(
+                lastIndex,
+                producers(state.producers(), lastIndex),
+                state.transactions().stream()
+                        .map(transaction -> transaction(transaction, lastIndex, endOffset))
+                        .toList(),
+                aborted(state.aborted(), endOffset),
+                compaction(state.compaction(), endOffset));
+    }
+
+    /** Returns the state of an empty log after a compacted prefix, which has neither open nor aborted transactions. */
+    public static Saved afterPrefix(long lastIndex, long prefixEndOffset) {
+        return new Saved(
+                lastIndex, List.of(), List.of(), List.of(), new CompactionState(prefixEndOffset, 0, prefixEndOffset));
+    }
+
+    private static List<ProducerState> producers(List<ProducerState> producers, long lastIndex) {
+        List<ProducerState> kept = new ArrayList<>();
+        for (ProducerState producer : producers) {
+            List<WrittenBatch> batches = producer.batches().stream()
+                    .filter(batch -> batch.index() <= lastIndex)
+                    .toList();
+            if (!batches.isEmpty()) {
+                kept.add(new ProducerState(producer.producerId(), producer.epoch(), batches));
+            }
+        }
+        return kept;
+    }
+
+    private static TransactionState transaction(TransactionState state, long lastIndex, long endOffset) {
+        OpenTransaction open = state.open();
+        return new TransactionState(
+                state.producerId(),
+                open == null || open.firstOffset() >= endOffset ? null : open,
+                state.endedEpoch(),
+                state.endedNumber(),
+                Math.min(state.index(), lastIndex),
+                state.appendTimeMs());
+    }
+
+    private static List<AbortedChunk> aborted(List<AbortedChunk> chunks, long endOffset) {
+        AbortedTransactions kept = new AbortedTransactions(
+                chunks.stream().filter(chunk -> chunk.endOffset() <= endOffset).toList());
+        for (AbortedChunk chunk : chunks) {
+            if (chunk.endOffset() > endOffset) {
+                chunk.forEach(range -> {
+                    if (range.firstOffset() < endOffset) {
+                        // A stable offset of 0 never ends a search early. The next abort in the chunk replaces it.
+                        kept.add(
+                                new AbortedRange(
+                                        range.producerId(),
+                                        range.firstOffset(),
+                                        Math.min(range.endOffset(), endOffset)),
+                                0);
+                    }
+                });
+            }
+        }
+        return kept.all();
+    }
+
+    /** A boundary in the lost entries would let the cleaner pass the last stable offset of new records. */
+    private static CompactionState compaction(CompactionState state, long endOffset) {
+        long boundaryOffset = state.boundaryOffset() <= endOffset ? state.boundaryOffset() : state.compactedOffset();
+        return new CompactionState(
+                boundaryOffset, Math.min(state.tombstoneOffset(), boundaryOffset), state.compactedOffset());
+    }
+}
