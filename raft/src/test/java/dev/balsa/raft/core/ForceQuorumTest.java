@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.HardState;
+import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
@@ -44,6 +45,19 @@ class ForceQuorumTest {
                 new Configuration(Replicas.replicas(1), Replicas.replicas(4)),
                 core.status().configuration());
         assertEquals(new LogTail(6, List.of(new EntryId(6, 101))), core.tail());
+    }
+
+    @Test
+    void restartReplacesTheLogOnce() {
+        Configuration alone = new Configuration(Replicas.replicas(1), Replicas.replicas(4));
+        Input restart = new Input.ForceRestart(LAST, new SnapshotMetadata(new EntryId(9, 100), 9, alone, new byte[0]));
+        core.step(restart, effects);
+        persist();
+        persist();
+        core.step(restart, effects);
+
+        assertEquals(alone, core.status().configuration());
+        assertEquals(new LogTail(10, List.of(new EntryId(10, 101))), core.tail());
     }
 
     @Test

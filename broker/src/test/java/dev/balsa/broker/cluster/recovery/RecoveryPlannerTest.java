@@ -54,6 +54,31 @@ class RecoveryPlannerTest {
                 .replica();
     }
 
+    private static Survivor copying(int broker, long lastIndex, long stateIndex, long compactedOffset) {
+        LogTail tail = new LogTail(lastIndex, List.of(new EntryId(lastIndex, 1)));
+        return new Survivor(
+                GroupId.METADATA, id(broker), 9, null, false, false, FIVE, tail, lastIndex, stateIndex, compactedOffset);
+    }
+
+    @Test
+    void stateOfEverySurvivorIsTruncatedToTheLogOfTheSource() {
+        var step = assertInstanceOf(
+                RecoveryStep.TruncateState.class,
+                plan(copying(1, 20, 20, 0), copying(2, 10, 50, 0)).getFirst().step());
+        assertEquals(id(2), step.replica());
+        assertEquals(20, step.lastIndex());
+        assertEquals(id(1), source(copying(1, 20, 20, 0), copying(2, 10, 20, 15)));
+    }
+
+    @Test
+    void compactedPrefixSupersedesShorterLogs() {
+        var step = assertInstanceOf(
+                RecoveryStep.Force.class,
+                plan(copying(1, 20, 20, 0), copying(2, 10, 50, 30)).getFirst().step());
+        assertEquals(id(2), step.replica());
+        assertEquals(21, step.restartIndex());
+    }
+
     @Test
     void liveMajorityIsLeftAloneEvenWithoutALeader() {
         assertEquals(

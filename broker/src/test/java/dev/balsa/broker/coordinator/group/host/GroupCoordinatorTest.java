@@ -14,9 +14,14 @@ import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupEvent.Cause;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.testing.TestState;
+import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotChunk;
@@ -29,6 +34,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -410,6 +416,29 @@ class GroupCoordinatorTest {
         assertTrue(joining.isDone());
         assertTrue(fixture.coordinator.isServing());
         assertEquals(3, member("b").target().size());
+    }
+
+    @Test
+    void recoveredMetadataIsNewerThanTheLostEntries() {
+        fixture.raft.leadReady(1);
+        fixture.topics.onMetadataChange(
+                MetadataDelta.ofLoaded(CoordinatorFixture.image(6).withVersion(100)));
+        fixture.joinAndCommit("a");
+        MetadataImage survivor = CoordinatorFixture.image(4).withVersion(8);
+        fixture.raft.follow(2, 2);
+        fixture.topics.onMetadataChange(MetadataDelta.ofLoaded(survivor));
+        fixture.raft.leadReady(3);
+        assertFalse(fixture.coordinator.isServing());
+
+        fixture.topics.onMetadataChange(new ImageBuilder(survivor)
+                .version(9)
+                .apply(new MetadataRecord.DirectoriesFenced(List.of(new ReplicaId(7, new UUID(0, 7)))))
+                .delta());
+        fixture.tick(50);
+        fixture.raft.commitAll();
+        assertTrue(fixture.coordinator.isServing());
+        assertEquals(4, member("a").target().size());
+        assertEquals(new MetadataVersion(1, 9), state().metadataVersion());
     }
 
     private void sendHeartbeat(String member) {
