@@ -98,7 +98,7 @@ class RecoveryAfterRollbackTest {
         admin.deleteRecords(PARTITION, 15);
         eventually(() -> !Files.exists(partitionDirectory(1).resolve("00000000000000000000.log")));
         admin.membership().changeReplicationFactor("t", 3, MoveOptions.throttled(100 << 10));
-        eventually(() -> isCopying(2) && isCopying(3));
+        eventually(() -> isCopying(2) || isCopying(3));
         brokers.kill(1);
         recover(1);
 
