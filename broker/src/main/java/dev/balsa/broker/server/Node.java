@@ -239,7 +239,9 @@ public final class Node implements AutoCloseable {
         try {
             event.run();
             advance();
-            prober.poll(discovery());
+            if (formation != null || membership != null) {
+                prober.poll(discovery());
+            }
         } catch (UncheckedIOException e) {
             fail(Objects.requireNonNull(e.getCause()));
         } catch (IOException | ConfigException e) {
@@ -308,6 +310,8 @@ public final class Node implements AutoCloseable {
         Broker broker = current.broker();
         if (detector.isDecommissioned()) {
             leave(broker != null);
+        } else if (detector.isSupersededCopy()) {
+            retire(current);
         } else if (eviction.isPresent()) {
             quarantine(current, eviction.get());
         } else if (broker != null) {
@@ -353,6 +357,17 @@ public final class Node implements AutoCloseable {
         membership = new Membership(settings, ports, prober, fresh);
         listDivergences();
         divergences.forEach(LOG::error);
+    }
+
+    /** Rejoining as a new replica would take over the node id at the original's next restart. */
+    private void retire(Membership current) {
+        waitingFor = "The data directory is an older copy of a node that is running, so this node does not join the"
+                + " cluster. Stop it. To read the copy, start it where it cannot reach the cluster";
+        LOG.error("{}", waitingFor);
+        membership = null;
+        prober.close();
+        stopListening();
+        current.close();
     }
 
     private void quarantine(Membership current, Eviction eviction) throws IOException, ConfigException {

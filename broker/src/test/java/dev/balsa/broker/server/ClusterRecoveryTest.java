@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,10 +16,12 @@ import dev.balsa.client.admin.OffsetTarget;
 import dev.balsa.client.admin.PartitionDescription;
 import dev.balsa.client.admin.RecoveryPlan;
 import dev.balsa.client.admin.TopicDescription;
+import dev.balsa.log.io.NioFileIo;
 import dev.balsa.proto.v1.Appended;
 import dev.balsa.proto.v1.InitProducerRequest;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import io.grpc.StatusRuntimeException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -152,11 +155,7 @@ class ClusterRecoveryTest {
         kill(1, 2, 3);
         try (LocalBrokers copies = new LocalBrokers(directory.resolve("copies"), 3, 3);
                 var copyAdmin = new BalsaAdmin(Map.of("bootstrap.servers", "127.0.0.1:" + copies.clientPort(1)))) {
-            try (Stream<Path> files = Files.walk(brokers.directory(1))) {
-                for (Path file : files.skip(1).toList()) {
-                    Files.copy(file, copies.directory(1).resolve(brokers.directory(1).relativize(file)));
-                }
-            }
+            copy(brokers.directory(1), copies.directory(1));
             copies.start(1);
             await().until(() -> copyAdmin.maintenance().advanceRecovery(List.of(2, 3)), RecoveryPlan::complete);
 
@@ -170,6 +169,22 @@ class ClusterRecoveryTest {
             assertEquals(incarnations, incarnations());
             assertRecords(1, "kept", "later");
             assertEquals(List.of("kept"), BrokerCalls.fetchAll(copies, 1, "triple", 0));
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void copyOfARunningNodeKeepsItsDataAndStaysOut() throws Exception {
+        try (LocalBrokers copies = new LocalBrokers(directory.resolve("copies"), 3, 3)) {
+            kill(1);
+            copy(brokers.directory(1), copies.directory(1));
+            start(1);
+            awaitHealthy();
+
+            Node copy = copies.launch(1, copies.options(1), new NioFileIo());
+            await().until(() -> copy.waitingFor().contains("older copy"));
+            assertFalse(Files.exists(copies.directory(1).resolve("quarantine")));
+            assertRecords(1, "kept");
         }
     }
 
@@ -232,6 +247,14 @@ class ClusterRecoveryTest {
     private void start(int... ids) throws Exception {
         for (int id : ids) {
             brokers.start(id);
+        }
+    }
+
+    private static void copy(Path from, Path to) throws IOException {
+        try (Stream<Path> files = Files.walk(from)) {
+            for (Path file : files.skip(1).toList()) {
+                Files.copy(file, to.resolve(from.relativize(file)));
+            }
         }
     }
 

@@ -121,6 +121,11 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         return Optional.ofNullable(eviction);
     }
 
+    /** Returns whether this directory was rolled back while another one runs under its node id. */
+    public boolean isSupersededCopy() {
+        return eviction != null && eviction.cause() == Eviction.Cause.ROLLED_BACK && !reportingDuplicate.isEmpty();
+    }
+
     /** Describes each ignored peer that may be a copy, unless its original is known to run. Any thread. */
     public List<String> doubts() {
         return doubts;
