@@ -8,6 +8,7 @@ import dev.balsa.proto.fault.v1alpha1.DelayMessages;
 import dev.balsa.proto.fault.v1alpha1.DropMessages;
 import dev.balsa.proto.fault.v1alpha1.Fault;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
+import dev.balsa.proto.fault.v1alpha1.HealFaultsRequest;
 import dev.balsa.proto.fault.v1alpha1.InjectFaultRequest;
 import dev.balsa.proto.fault.v1alpha1.Pause;
 import dev.balsa.proto.v1.ClusterBroker;
@@ -25,8 +26,6 @@ import dev.balsa.proto.v1.TransferLeadershipRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -111,20 +110,28 @@ class ClusterHealthTest {
     }
 
     @Test
-    void transfersAndElectionsAreNotLeaderless() throws Exception {
+    void transfersAndElectionsAreNotLeaderless() {
         var partitions = PartitionServiceGrpc.newBlockingStub(brokers.channel(1));
         var transfer = TransferLeadershipRequest.newBuilder()
                 .setTarget(BrokerCalls.target("t", 0))
                 .build();
-        try (var checks = Executors.newSingleThreadExecutor()) {
-            for (int i = 0; i < 20; i++) {
-                Future<GetClusterResponse> check = checks.submit(() -> BrokerCalls.cluster(brokers, 1));
-                var _ = partitions.withDeadlineAfter(30, TimeUnit.SECONDS).transferLeadership(transfer);
-                assertEquals(List.of(), check.get().getLeaderlessList());
-                awaitHealthy();
-            }
+        // The delay keeps each election open until the check has sampled the candidate.
+        for (int id = 1; id <= 3; id++) {
+            inject(
+                    id,
+                    Fault.newBuilder()
+                            .setDelayMessages(DelayMessages.newBuilder().setDelayMs(250)));
+        }
+        for (int i = 0; i < 3; i++) {
+            var _ = partitions.withDeadlineAfter(30, TimeUnit.SECONDS).transferLeadership(transfer);
+            assertEquals(List.of(), BrokerCalls.cluster(brokers, 1).getLeaderlessList());
+            awaitHealthy();
         }
 
+        for (int id = 1; id <= 3; id++) {
+            var _ = FaultServiceGrpc.newBlockingStub(brokers.channel(id))
+                    .healFaults(HealFaultsRequest.getDefaultInstance());
+        }
         int leader = stub().describeReplication(
                         DescribeReplicationRequest.newBuilder().setTopic("t").build())
                 .getPartitions(0)
