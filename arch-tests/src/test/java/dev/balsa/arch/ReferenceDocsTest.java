@@ -119,7 +119,7 @@ class ReferenceDocsTest {
                 "Largest record batch, after compression; at most half of journal.file.bytes. Defaults to the broker's message.max.bytes.";
             case MESSAGE_TIMESTAMP_TYPE ->
                 "Whether records keep the producer's timestamp or get the leader's append time.";
-            case MESSAGE_TIMESTAMP_AFTER_MAX_MS -> "How far a CreateTime timestamp may be ahead of the leader's clock.";
+            case MESSAGE_TIMESTAMP_AFTER_MAX_MS -> "How far a CreateTime timestamp may be ahead of the cluster's time.";
             case CLEANUP_POLICY ->
                 "Whether retention deletes old records, and whether [compaction](../guides/compaction.md) removes superseded ones.";
             case DELETE_RETENTION_MS ->
