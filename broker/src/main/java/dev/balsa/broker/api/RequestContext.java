@@ -7,7 +7,6 @@ public interface RequestContext {
     /** The {@link #listener} of a request that another broker has forwarded. */
     String PEER_LISTENER = "peer";
 
-
     /** The identity that the listener established for the client. */
     Principal principal();
     /** The name of the listener that received the request. */

@@ -310,7 +310,10 @@ public final class LogCleaner implements AutoCloseable {
 
         Transfer(CleanerWork work) {
             this.work = work;
-            this.transfer = new PrefixTransfer(work.replica.log().compacted(), work.limits(), () -> clusterClock.now().stampMs());
+            this.transfer = new PrefixTransfer(
+                    work.replica.log().compacted(),
+                    work.limits(),
+                    () -> clusterClock.now().stampMs());
         }
 
         void request() {

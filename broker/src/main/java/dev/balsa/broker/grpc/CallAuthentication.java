@@ -71,7 +71,10 @@ final class CallAuthentication implements ServerInterceptor {
     }
 
     private <Q, R> ServerCall.Listener<Q> start(
-            CompletableFuture<Principal> result, ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+            CompletableFuture<Principal> result,
+            ServerCall<Q, R> call,
+            Metadata headers,
+            ServerCallHandler<Q, R> next) {
         if (result.isCompletedExceptionally()) {
             Throwable error = GrpcErrors.toException(result.exceptionNow());
             call.close(

@@ -126,8 +126,8 @@ public final class PartitionReplica implements TransactionParticipant {
                 new ReassignmentDriver(group, ports.targetAssignments().apply(group.id()));
         this.control = new ControlPath(group, leadership);
         this.deletion = new RecordDeletion(reads, control);
-        this.retention = new LogRetention(
-                group, log, control, ports.retention(), new CompactionTrigger(group, log, producers));
+        this.retention =
+                new LogRetention(group, log, control, ports.retention(), new CompactionTrigger(group, log, producers));
         this.compaction = new ReplicaCompaction(
                 group,
                 log,

@@ -155,7 +155,8 @@ final class ReportMessages {
                 new BrokerReport.Disk(worst.name(), false, corrupt, 0),
                 List.of(),
                 List.of(),
-                List.of(), BrokerReport.Expiry.NORMAL,
+                List.of(),
+                BrokerReport.Expiry.NORMAL,
                 replicas);
     }
 }

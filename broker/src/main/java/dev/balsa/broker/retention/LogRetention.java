@@ -144,7 +144,8 @@ public final class LogRetention {
                 current.compaction() == null ? Compaction.Plan.NOTHING : compaction.plan(current.compaction(), time);
         if (plan.rolls() || cleaning.rolls()) {
             long segmentBytes = plan.rollSegmentBytes();
-            control.append(EntryKind.ROLL, segmentBytes > 0 ? ControlPayload.roll(segmentBytes) : ControlPayload.roll());
+            control.append(
+                    EntryKind.ROLL, segmentBytes > 0 ? ControlPayload.roll(segmentBytes) : ControlPayload.roll());
             awaitLastEntry();
         }
         // A roll takes effect with the next entry, and the closed segment should not wait a whole interval after that.

@@ -129,12 +129,7 @@ record ApplicationLayer(
                 new MembershipApi(controller, control.health, threads.control(), threads.calls(), access),
                 new ActivityApi(replication.elections, metadata, stats, access),
                 context.faults().api(brokerId, access),
-                new SecurityApi(
-                        controller,
-                        propagation,
-                        access,
-                        context.ports().ids(),
-                        threads.calls()),
+                new SecurityApi(controller, propagation, access, context.ports().ids(), threads.calls()),
                 access,
                 new RelayClient(context.identity().clusterId(), control.relayChannels),
                 new MaintenanceApi(controller, control.recovery, leaders, access));

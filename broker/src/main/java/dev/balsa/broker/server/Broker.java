@@ -58,7 +58,8 @@ public final class Broker implements AutoCloseable {
             FaultInjection faults = membership.faults();
             BrokerStorage storage = membership.storage();
             BrokerThreads threads = BrokerThreads.start(faults.ports().platform(), resources);
-            context = new BrokerContext(settings, faults, storage, membership.clock(), threads, node.network(), fatal, resources);
+            context = new BrokerContext(
+                    settings, faults, storage, membership.clock(), threads, node.network(), fatal, resources);
             metadata = new MetadataPublisher(storage.loaded());
             replication = new Replication(context, metadata, node.prober(), membership.detector());
             machines = new StateMachines(context, metadata, replication);

@@ -151,7 +151,11 @@ final class ControlPlane {
         var localRecovery = new LocalRecovery(
                 storage.self(), replication.host, machines.replicas, node::fence, metadata, context.wallClock());
         maintenancePeers = new MaintenanceClient(
-                identity, localRecovery, detector, addresses::endpoint, context.network().calls());
+                identity,
+                localRecovery,
+                detector,
+                addresses::endpoint,
+                context.network().calls());
         recovery = new ClusterRecovery(
                 storage.self(),
                 () -> addresses.current().keySet(),

@@ -151,7 +151,9 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
     private Set<Integer> nodeIds(Prober prober) {
         Set<Integer> ids = new TreeSet<>(addresses.current().keySet());
         ids.removeAll(histories.fenced().values());
-        prober.reached().keySet().stream().filter(image().brokers()::containsKey).forEach(ids::add);
+        prober.reached().keySet().stream()
+                .filter(image().brokers()::containsKey)
+                .forEach(ids::add);
         ids.add(storage.self().brokerId());
         return ids;
     }

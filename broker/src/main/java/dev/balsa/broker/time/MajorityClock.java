@@ -69,12 +69,7 @@ public final class MajorityClock implements ClusterClock {
 
     /** All times are offsets from the monotonic clock, except {@code steadySinceMs}, which is a reading of it. */
     private record View(
-            long estimate,
-            long stamp,
-            OptionalLong reached,
-            OptionalLong agreed,
-            long steadySinceMs,
-            Status status) {}
+            long estimate, long stamp, OptionalLong reached, OptionalLong agreed, long steadySinceMs, Status status) {}
 
     private final int nodeId;
     private final InstantSource system;

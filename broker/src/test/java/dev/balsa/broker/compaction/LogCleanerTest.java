@@ -40,13 +40,8 @@ class LogCleanerTest {
     private final ManualClock clock = new ManualClock();
     private final ManualExecutor thread = new ManualExecutor();
     private final List<String> fatalErrors = new ArrayList<>();
-    private final LogCleaner cleaner = new LogCleaner(
-            new CleanerSettings(1 << 16, MIB, 0),
-            thread,
-            clock,
-            clock,
-            () -> 1,
-            fatalErrors::add);
+    private final LogCleaner cleaner =
+            new LogCleaner(new CleanerSettings(1 << 16, MIB, 0), thread, clock, clock, () -> 1, fatalErrors::add);
     private final Replica replica = new Replica(1);
     private final CompactedLog files = replica.log.compacted();
 

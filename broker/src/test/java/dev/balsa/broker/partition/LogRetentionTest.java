@@ -152,7 +152,8 @@ class LogRetentionTest {
         tickAfterMs(20_000);
         barrier.complete(true);
         fixture.group.run();
-        assertEquals(List.of(3L), controls().stream().map(ControlPayload::logStart).toList());
+        assertEquals(
+                List.of(3L), controls().stream().map(ControlPayload::logStart).toList());
     }
 
     @Test

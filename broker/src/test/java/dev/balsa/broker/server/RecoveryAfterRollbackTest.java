@@ -150,7 +150,8 @@ class RecoveryAfterRollbackTest {
     private void createOn(int brokerId) {
         admin.createTopic(new NewTopic("t", 1, 1));
         admin.reassignPartition(PARTITION, List.of(brokerId));
-        eventually(() -> admin.describeTopic("t").partitions().getFirst().replicas().equals(List.of(brokerId)));
+        eventually(() ->
+                admin.describeTopic("t").partitions().getFirst().replicas().equals(List.of(brokerId)));
     }
 
     private static void commit(TransactionCalls client, String value) {

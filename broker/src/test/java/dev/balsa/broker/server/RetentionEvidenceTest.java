@@ -108,9 +108,8 @@ class RetentionEvidenceTest {
 
     private long logStartOffset(int via, String topic) {
         ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
-                .addPartitions(ListOffsetsPartition.newBuilder()
-                        .setEarliest(true)
-                        .setTarget(BrokerCalls.target(topic, 0)))
+                .addPartitions(
+                        ListOffsetsPartition.newBuilder().setEarliest(true).setTarget(BrokerCalls.target(topic, 0)))
                 .build();
         return await().until(
                         () -> FetchServiceGrpc.newBlockingStub(brokers.channel(via))

@@ -36,8 +36,7 @@ public final class SwarmPlan {
         switch (feature) {
             case WRONG_CLOCKS -> addWrongClocks(all.contains(Feature.MEMBERSHIP));
             case METADATA_CUTS ->
-                addInTurn(
-                        3_000, 9_000, () -> random.chance(0.6) ? new Fault.MetadataCut() : new Fault.ControllerCut());
+                addInTurn(3_000, 9_000, () -> random.chance(0.6) ? new Fault.MetadataCut() : new Fault.ControllerCut());
             case DELAYS ->
                 addInTurn(1_000, 4_000, () -> new Fault.Delay(random.between(200, 1_500), random.between(0, 500)));
             case OPERATOR_FAULTS -> {
@@ -49,7 +48,8 @@ public final class SwarmPlan {
             case FORCED_RECOVERY -> addDrawn(anyTimeMs(), FaultKind.WIPE_TWO_DISKS);
             // Some properties cannot be checked after an undetectable rollback, so it comes late.
             case UNWITNESSED_ROLLBACK -> addDrawn(durationMs * 9 / 10, FaultKind.RESTORE_WITHOUT_WITNESS);
-            case STRAY_COPY -> add(anyTimeMs(), random.between(2_000, 5_000), new Fault.StrayCopy(), generator.single());
+            case STRAY_COPY ->
+                add(anyTimeMs(), random.between(2_000, 5_000), new Fault.StrayCopy(), generator.single());
             default -> {}
         }
     }

@@ -31,8 +31,8 @@ final class RetentionLoad {
         this.features = features;
         Randomness random = context.world().random("retention");
         for (String name : TOPICS) {
-            Topic topic =
-                    new Topic(new RetentionOracle(name, context.world()::nowMs), RetentionOptions.draw(0, features, random));
+            Topic topic = new Topic(
+                    new RetentionOracle(name, context.world()::nowMs), RetentionOptions.draw(0, features, random));
             topic.oracle().onChangeInvoked(topic.initial());
             topics.add(topic);
         }

@@ -168,8 +168,8 @@ final class RetentionOracle {
     private List<String> describeVersions(Write write) {
         return versions.stream()
                 .filter(version -> version.committedByMs != NEVER && version.supersededMs >= write.invokedMs)
-                .map(version ->
-                        version.options + (version.supersededMs == NEVER ? "" : " until " + version.supersededMs + " ms"))
+                .map(version -> version.options
+                        + (version.supersededMs == NEVER ? "" : " until " + version.supersededMs + " ms"))
                 .toList();
     }
 

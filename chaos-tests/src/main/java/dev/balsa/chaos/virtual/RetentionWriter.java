@@ -29,7 +29,8 @@ final class RetentionWriter extends RawClient {
     @Override
     public void act() {
         String key = "key-" + random.between(1, KEYS);
-        long[] values = random.longs(random.between(1, MAX_BATCH), 1, Long.MAX_VALUE).toArray();
+        long[] values =
+                random.longs(random.between(1, MAX_BATCH), 1, Long.MAX_VALUE).toArray();
         PartitionWrite.Builder batch = PartitionWrite.newBuilder();
         batch.getTargetBuilder().setTopic(oracle.topic());
         for (long value : values) {

@@ -284,7 +284,9 @@ final class VirtualInjector {
             }
             machine(broker).setClockError(1_000L * clock.seconds());
         }
-        return clock.isCorrected() ? () -> brokers.forEach(broker -> machine(broker).setClockError(0)) : () -> {};
+        return clock.isCorrected()
+                ? () -> brokers.forEach(broker -> machine(broker).setClockError(0))
+                : () -> {};
     }
 
     private Runnable stop(List<Integer> brokers, Consumer<VirtualMachine> how) {

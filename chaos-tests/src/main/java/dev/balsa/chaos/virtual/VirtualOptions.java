@@ -99,7 +99,9 @@ public record VirtualOptions(
     /** Returns the command that runs one seed with these options. */
     public String replayCommand(long seed) {
         return "balsa simulate --cluster" + (operatorFaults > 0 ? " --operator-faults" : "")
-                + (swarm || (load == LoadKind.RAW && (operatorFaults > 0 || membership)) ? "" : " --load " + load.text())
+                + (swarm || (load == LoadKind.RAW && (operatorFaults > 0 || membership))
+                        ? ""
+                        : " --load " + load.text())
                 + (membership ? " --membership" : "")
                 + " --replay "
                 + seed

@@ -394,7 +394,11 @@ public final class VirtualRun {
         if (retention != null) {
             await("the expiring topics are read", FINAL_READ_MS, () -> retention.isScannedSince(finalReadMs));
             retention.expireEverything();
-            await("expiry", "every record of the expiring topics has expired", SETTLE_MS, retention::hasEverythingExpired);
+            await(
+                    "expiry",
+                    "every record of the expiring topics has expired",
+                    SETTLE_MS,
+                    retention::hasEverythingExpired);
         }
         if (hasTransactions) {
             VirtualClientProcess process = context.newProcess();

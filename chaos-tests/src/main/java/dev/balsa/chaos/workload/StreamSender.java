@@ -169,13 +169,15 @@ public final class StreamSender extends RawClient {
 
         InvariantViolation violation(String what) {
             return new InvariantViolation(
-                    "produce-stream", "The stream of process " + process.number() + " to " + lane.partition + " " + what);
+                    "produce-stream",
+                    "The stream of process " + process.number() + " to " + lane.partition + " " + what);
         }
     }
 
     /** One stream. */
     private final class Session implements StreamObserver<ProduceStreamResponse> {
-        private final List<Pipeline> pipelines = lanes.stream().map(Pipeline::new).toList();
+        private final List<Pipeline> pipelines =
+                lanes.stream().map(Pipeline::new).toList();
         private final boolean forwards = random.chance(0.4);
         private final AckLevel acks = isIdempotent || random.chance(0.7) ? AckLevel.ALL : AckLevel.LEADER;
         private int requestsLeft = random.between(1, MAX_REQUESTS);

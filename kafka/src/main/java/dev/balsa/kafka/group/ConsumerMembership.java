@@ -129,8 +129,7 @@ final class ConsumerMembership {
         var response = new ConsumerGroupHeartbeatResponseData()
                 .setMemberId(memberId)
                 .setMemberEpoch(Math.toIntExact(member.epoch()))
-                .setHeartbeatIntervalMs(
-                        asksOften ? Math.min(intervalMs, RECONCILING_INTERVAL_MS) : intervalMs);
+                .setHeartbeatIntervalMs(asksOften ? Math.min(intervalMs, RECONCILING_INTERVAL_MS) : intervalMs);
         // Clients send every field after an error.
         boolean isComplete = body.rebalanceTimeoutMs() >= 0 && owned != null;
         if (member.epoch() != body.memberEpoch() || isComplete) {

@@ -163,8 +163,7 @@ public final class ConnectionLogin {
             return response;
         }
         Principal previous = login;
-        if (previous != null
-                && !previous.name().equals(next.name())) {
+        if (previous != null && !previous.name().equals(next.name())) {
             return reject(Errors.SASL_AUTHENTICATION_FAILED, "a connection cannot change its user; open a new one");
         }
         login = next;

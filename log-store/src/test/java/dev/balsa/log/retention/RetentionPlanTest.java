@@ -20,7 +20,12 @@ class RetentionPlanTest {
 
     private static RetentionPlan plan(long retentionMs, long retentionBytes, long segmentMs, long logStart, long now) {
         return RetentionPlan.of(
-                EXTENTS, new RetentionPolicy(retentionMs, retentionBytes, 1_000, segmentMs), logStart, 1_000, now, NEVER);
+                EXTENTS,
+                new RetentionPolicy(retentionMs, retentionBytes, 1_000, segmentMs),
+                logStart,
+                1_000,
+                now,
+                NEVER);
     }
 
     @Test
@@ -87,7 +92,8 @@ class RetentionPlanTest {
 
     @Test
     void segmentSizeChangeTriggersRoll() {
-        RetentionPlan plan = RetentionPlan.of(EXTENTS, new RetentionPolicy(-1, -1, 2_000, 10_000), 0, 1_000, 5_000, NEVER);
+        RetentionPlan plan =
+                RetentionPlan.of(EXTENTS, new RetentionPolicy(-1, -1, 2_000, 10_000), 0, 1_000, 5_000, NEVER);
         assertEquals(2_000, plan.rollSegmentBytes());
     }
 

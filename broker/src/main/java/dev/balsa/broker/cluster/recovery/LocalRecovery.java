@@ -58,8 +58,8 @@ public final class LocalRecovery {
         // In this order, so that the reported logs are no older than the reported fence.
         return fenced().thenCompose(fenced -> host.inspect()
                 .thenCompose(this::survivors)
-                .thenApply(survivors ->
-                        new BrokerInspection(self, metadata.image().version(), fenced, survivors)));
+                .thenApply(
+                        survivors -> new BrokerInspection(self, metadata.image().version(), fenced, survivors)));
     }
 
     /** Completes once the directories are durably fenced. Fails if this broker is not the recipient. */
@@ -156,8 +156,8 @@ public final class LocalRecovery {
     private CompletableFuture<List<Survivor>> survivors(List<ReplicaInspection> replicas) {
         var survivors = replicas.stream().map(this::survivor).toList();
         return CompletableFuture.allOf(survivors.toArray(CompletableFuture<?>[]::new))
-                .thenApply(
-                        _ -> survivors.stream().map(CompletableFuture::resultNow).toList());
+                .thenApply(_ ->
+                        survivors.stream().map(CompletableFuture::resultNow).toList());
     }
 
     private CompletableFuture<Survivor> survivor(ReplicaInspection replica) {

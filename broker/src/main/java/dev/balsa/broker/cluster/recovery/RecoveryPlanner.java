@@ -217,7 +217,8 @@ final class RecoveryPlanner {
                 .filter(id -> !id.equals(source.id()))
                 .limit(Configuration.MAX_MEMBERS / 2)
                 .toList();
-        return new RecoveryStep.Force(source.group(), source.id(), last, term, learners, restarts ? highestIndex + 1 : 0);
+        return new RecoveryStep.Force(
+                source.group(), source.id(), last, term, learners, restarts ? highestIndex + 1 : 0);
     }
 
     private List<Integer> lostBrokers(List<ReplicaId> voters) {

@@ -13,7 +13,12 @@ public sealed interface RecoveryStep {
      * @param restartIndex if not 0, the log restarts after this index, at the end of the replica's compacted prefix
      */
     record Force(
-            GroupId group, ReplicaId replica, EntryId expectedLast, int term, List<ReplicaId> learners, long restartIndex)
+            GroupId group,
+            ReplicaId replica,
+            EntryId expectedLast,
+            int term,
+            List<ReplicaId> learners,
+            long restartIndex)
             implements RecoveryStep {
         public Force {
             learners = List.copyOf(learners);

@@ -86,7 +86,8 @@ final class TransactionDecider {
         if (id != null && init.current() != null && !isOwner(id, init.current())) {
             throw TransactionErrors.fenced(id.name());
         }
-        TransactionalId taken = takeOver(init.transactionalId(), init.instanceId(), timeoutMs, spare, retiresProducerId);
+        TransactionalId taken =
+                takeOver(init.transactionalId(), init.instanceId(), timeoutMs, spare, retiresProducerId);
         if (taken == null) {
             return new NeedsProducerId();
         }
@@ -243,7 +244,8 @@ final class TransactionDecider {
     }
 
     private TransactionReply beginWrite(
-            TransactionRequest.BeginWrite begin, OptionalLong spare, boolean retiresProducerId) throws FailureException {
+            TransactionRequest.BeginWrite begin, OptionalLong spare, boolean retiresProducerId)
+            throws FailureException {
         int timeoutMs = timeoutMs(begin.timeoutMs(), TransactionSettings.DEFAULT_WRITE_TIMEOUT_MS);
         String name = begin.transactionalId();
         WriteRequestId request = begin.request();

@@ -24,7 +24,12 @@ public record BatchLocation(
 
     static BatchLocation of(WrittenBatch batch) {
         return new BatchLocation(
-                batch.index(), batch.term(), batch.baseOffset(), batch.lastOffset(), batch.appendTimeMs(), batch.appendTimeMs());
+                batch.index(),
+                batch.term(),
+                batch.baseOffset(),
+                batch.lastOffset(),
+                batch.appendTimeMs(),
+                batch.appendTimeMs());
     }
 
     ProduceOutcome.Appended appended(

@@ -93,7 +93,8 @@ class ClusterEvidenceTest {
                         disk,
                         List.of(),
                         List.of(),
-                        List.of(), BrokerReport.Expiry.NORMAL,
+                        List.of(),
+                        BrokerReport.Expiry.NORMAL,
                         report(id.brokerId()).replicas()));
     }
 

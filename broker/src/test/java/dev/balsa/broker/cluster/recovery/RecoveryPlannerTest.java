@@ -57,7 +57,17 @@ class RecoveryPlannerTest {
     private static Survivor copying(int broker, long lastIndex, long stateIndex, long compactedOffset) {
         LogTail tail = new LogTail(lastIndex, List.of(new EntryId(lastIndex, 1)));
         return new Survivor(
-                GroupId.METADATA, id(broker), 9, null, false, false, FIVE, tail, lastIndex, stateIndex, compactedOffset);
+                GroupId.METADATA,
+                id(broker),
+                9,
+                null,
+                false,
+                false,
+                FIVE,
+                tail,
+                lastIndex,
+                stateIndex,
+                compactedOffset);
     }
 
     @Test

@@ -181,7 +181,20 @@ class GroupDecisionsTest {
 
     private static GroupRequest joinAgain(String id, String instance, long lastEpoch) {
         return new GroupRequest.Heartbeat(
-                GROUP, id, 0, instance, Subscription.ofTopics(List.of("t")), null, lastEpoch, 0, 0, 0, "", "", "", false);
+                GROUP,
+                id,
+                0,
+                instance,
+                Subscription.ofTopics(List.of("t")),
+                null,
+                lastEpoch,
+                0,
+                0,
+                0,
+                "",
+                "",
+                "",
+                false);
     }
 
     /** The retry of a heartbeat whose response was lost arrives after the heartbeat that confirms the revocation. */
@@ -325,7 +338,20 @@ class GroupDecisionsTest {
 
     private static GroupRequest joinWithTimeouts(int sessionMs, int heartbeatMs) {
         return new GroupRequest.Heartbeat(
-                GROUP, "x", 0, "", Subscription.ofTopics(List.of("t")), null, 0, sessionMs, heartbeatMs, 0, "", "", "", false);
+                GROUP,
+                "x",
+                0,
+                "",
+                Subscription.ofTopics(List.of("t")),
+                null,
+                0,
+                sessionMs,
+                heartbeatMs,
+                0,
+                "",
+                "",
+                "",
+                false);
     }
 
     private GroupRequest.Commit commitWithMetadata(int partition, String metadata) {

@@ -26,7 +26,20 @@ class AbandonedTopicsTest {
 
     private void join(String member, String topic) {
         submit(new GroupRequest.Heartbeat(
-                GROUP, member, 0, "", Subscription.ofTopics(List.of(topic)), null, 0, 0, 0, 0, "", "client", "host", false));
+                GROUP,
+                member,
+                0,
+                "",
+                Subscription.ofTopics(List.of(topic)),
+                null,
+                0,
+                0,
+                0,
+                0,
+                "",
+                "client",
+                "host",
+                false));
     }
 
     private void leave(String member) {
