@@ -29,11 +29,8 @@ public final class FeatureLevel {
     /** Adds compacted topics: their options, the COMPACT entry, compacted files and version 3 of the producer snapshot. */
     public static final int COMPACTION = 8;
 
-    /** Adds the agreement on time, options and fences that irreversible actions wait for. */
-    public static final int AGREEMENT = 9;
-
     /** The highest level that this version supports; new clusters start at it. */
-    public static final int LATEST = AGREEMENT;
+    public static final int LATEST = COMPACTION;
 
     private FeatureLevel() {}
 }
