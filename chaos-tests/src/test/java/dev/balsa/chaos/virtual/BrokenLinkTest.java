@@ -53,11 +53,11 @@ class BrokenLinkTest {
         @Override
         public void line(HistoryLine line) {
             switch (line.event()) {
-                case HistoryEvent.Fault fault when fault.phase() == HistoryEvent.FaultPhase.BEGIN ->
-                    beganNs = line.timeNs();
-                case HistoryEvent.Invoked(_, long operation, Request.Stable(String partition)) ->
+                case HistoryEvent.Fault fault
+                when fault.phase() == HistoryEvent.FaultPhase.BEGIN -> beganNs = line.timeNs();
+                case HistoryEvent.Invoked(var _, long operation, Request.Stable(String partition)) ->
                     requests.put(operation, partition);
-                case HistoryEvent.Succeeded(_, long operation, _, Response.EndOffset(long offset))
+                case HistoryEvent.Succeeded(var _, long operation, var _, Response.EndOffset(long offset))
                 when requests.containsKey(operation) -> observe(requests.remove(operation), offset, line.timeNs());
                 default -> {}
             }
