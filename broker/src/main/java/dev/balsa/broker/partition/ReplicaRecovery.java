@@ -11,6 +11,7 @@ import dev.balsa.raft.runtime.RaftGroup;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Prepares a partly copied replica for a forced recovery. Its producer state and its compacted prefix arrive before the
@@ -53,12 +54,9 @@ public final class ReplicaRecovery {
 
     /** Removes the entries after {@code lastIndex}, which ends at {@code endOffset}, from the producer state. */
     public CompletableFuture<?> truncateState(int forcedTerm, long lastIndex, long endOffset) {
-        return CompletableFuture.supplyAsync(
-                        () -> mayChange(forcedTerm) && producers.appliedIndex() > lastIndex
-                                ? replace(StateTruncation.truncate(producers, lastIndex, endOffset))
-                                : CompletableFuture.<Void>completedFuture(null),
-                        group::execute)
-                .thenCompose(durable -> durable);
+        return onEventLoop(() -> mayChange(forcedTerm) && producers.appliedIndex() > lastIndex
+                ? replace(StateTruncation.truncate(producers, lastIndex, endOffset))
+                : CompletableFuture.<Void>completedFuture(null));
     }
 
     /**
@@ -67,8 +65,11 @@ public final class ReplicaRecovery {
      * @return the context of that snapshot; empty if the step had no effect
      */
     public CompletableFuture<Optional<AppendState>> prepareRestart(int forcedTerm, long lastIndex) {
-        return CompletableFuture.supplyAsync(() -> restart(forcedTerm, lastIndex), group::execute)
-                .thenCompose(durable -> durable);
+        return onEventLoop(() -> restart(forcedTerm, lastIndex));
+    }
+
+    private <T> CompletableFuture<T> onEventLoop(Supplier<CompletableFuture<T>> step) {
+        return CompletableFuture.completedFuture(step).thenComposeAsync(Supplier::get, group::execute);
     }
 
     private CompletableFuture<Optional<AppendState>> restart(int forcedTerm, long lastIndex) {
