@@ -158,7 +158,7 @@ final class VirtualWorkload {
                 case TOPIC_CHURN -> add(1, "churn", slow, process -> new TopicChurn(process, shared));
                 case ACCESS_CHURN -> add(1, "churn", slow, process -> new AccessChurn(process, shared));
                 case MOVES -> {
-                    Pace rare = new Pace(1, 1_000 * moved.size(), 1);
+                    Pace rare = new Pace(1, 1_000L * moved.size(), 1);
                     moved.forEach(topic -> add(1, "moves", rare, process -> new ReplicaMover(process, topic)));
                 }
                 default -> {}
