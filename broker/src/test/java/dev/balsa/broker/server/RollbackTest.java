@@ -191,7 +191,11 @@ class RollbackTest {
     /** The writes are not idempotent, so a retry after an unknown outcome can repeat its value. */
     private List<String> values(int via) {
         List<String> values = new ArrayList<>();
-        for (String value : BrokerCalls.fetchAll(brokers, via, "t", 0)) {
+        // A broker that has just rejoined may not know the leader; clients retry that error too.
+        List<String> fetched = await().pollDelay(Duration.ZERO)
+                .ignoreExceptionsMatching(error -> String.valueOf(error).contains("NO_LEADER"))
+                .until(() -> BrokerCalls.fetchAll(brokers, via, "t", 0), _ -> true);
+        for (String value : fetched) {
             if (values.isEmpty() || !values.getLast().equals(value)) {
                 values.add(value);
             }

@@ -29,7 +29,8 @@ class ChaosMutantsTest {
         try (Stream<Path> files = Files.walk(directory)) {
             assertTrue(files.anyMatch(file -> file.toString().endsWith(".class")));
         }
-        assertEquals(mutant.test() == null, !mutant.finds().isEmpty());
+        boolean needsAnomalies = mutant.test() == null && mutant.violates().isEmpty();
+        assertEquals(needsAnomalies, !mutant.finds().isEmpty());
     }
 
     @ParameterizedTest
