@@ -32,7 +32,7 @@ public final class HttpListener {
     private static final String METRICS_PATH = "/metrics";
     private static final int MAX_SCRAPES = 4;
     private static final int MAX_EXTENSION_REQUESTS = 16;
-    private static final int MAX_THREADS = MAX_SCRAPES + MAX_EXTENSION_REQUESTS + 4;
+    private static final int MAX_THREADS = MAX_SCRAPES + MAX_EXTENSION_REQUESTS + 5;
     private static final int MAX_WAITING_REQUESTS = 64;
     /** Also bounds the queue of the thread pool. */
     private static final int MAX_CONNECTIONS = 256;
@@ -69,7 +69,7 @@ public final class HttpListener {
             NodeMetrics metrics,
             List<HttpExtension> extensions)
             throws IOException {
-        QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, 2);
+        QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, 3);
         threads.setName("balsa-http");
         threads.setDaemon(true);
         threads.setReservedThreads(0);
@@ -78,15 +78,14 @@ public final class HttpListener {
 
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
-        ServerConnector connector = new ServerConnector(server, 0, 1, TlsConnectors.factories(http, tls));
+        // Without an acceptor thread, Jetty drains the accept queue past the connection limit and closes the excess.
+        ServerConnector connector = new ServerConnector(server, 1, 1, TlsConnectors.factories(http, tls));
         connector.setHost(endpoint.host());
         connector.setPort(endpoint.port());
         connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
         connector.setAcceptQueueSize(MAX_CONNECTIONS);
         server.addConnector(connector);
-        NetworkConnectionLimit connections = new NetworkConnectionLimit(MAX_CONNECTIONS, server);
-        connections.setEndPointIdleTimeout(SHORT_IDLE_TIMEOUT.toMillis());
-        server.addBean(connections);
+        server.addBean(connectionLimit(server, connector));
 
         ErrorHandler errors = new ErrorHandler();
         errors.setShowStacks(false);
@@ -105,6 +104,25 @@ public final class HttpListener {
                     e);
         }
         return new HttpListener(server);
+    }
+
+    /** Jetty 12.1 shortens the timeout of open connections only, which misses those that it has accepted but not yet opened. */
+    private static NetworkConnectionLimit connectionLimit(Server server, ServerConnector connector) {
+        NetworkConnectionLimit connections = new NetworkConnectionLimit(MAX_CONNECTIONS, server) {
+            @Override
+            protected void limit() {
+                connector.setIdleTimeout(SHORT_IDLE_TIMEOUT.toMillis());
+                super.limit();
+            }
+
+            @Override
+            protected void unlimit() {
+                connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
+                super.unlimit();
+            }
+        };
+        connections.setEndPointIdleTimeout(SHORT_IDLE_TIMEOUT.toMillis());
+        return connections;
     }
 
     private static Handler routes(NodeAccess node, NodeMetrics metrics, List<HttpExtension> extensions) {

@@ -15,6 +15,7 @@ import dev.balsa.proto.fault.v1alpha1.ListFaultsRequest;
 import dev.balsa.proto.fault.v1alpha1.ListFaultsResponse;
 import dev.balsa.proto.fault.v1alpha1.OffsetClock;
 import dev.balsa.proto.fault.v1alpha1.Pause;
+import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.PartitionWriteResult;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -150,9 +151,7 @@ class FaultInjectionTest {
                 leader,
                 Fault.newBuilder().setOffsetClock(OffsetClock.newBuilder().setOffsetMs(hourMs)),
                 LONG_MS);
-        long appendedMs =
-                BrokerCalls.produceWithRetry(brokers, leader, "t", 0, "later").getAppendTimeMs();
-        assertTrue(appendedMs - System.currentTimeMillis() > hourMs / 2, () -> "appended at " + appendedMs);
+        Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> hasClockSkew(leader));
         inject(leader, Fault.newBuilder().setFillDisk(FillDisk.getDefaultInstance()), LONG_MS);
         Awaitility.await()
                 .atMost(Duration.ofSeconds(20))
@@ -160,6 +159,11 @@ class FaultInjectionTest {
                         .equals("DISK_FULL"));
         var _ = faults(leader).healFaults(HealFaultsRequest.getDefaultInstance());
         BrokerCalls.produceWithRetry(brokers, leader, "t", 0, "healed");
+    }
+
+    private boolean hasClockSkew(int id) {
+        List<ClusterProblem> problems = BrokerCalls.cluster(brokers, id).getProblemsList();
+        return problems.stream().anyMatch(one -> one.getKind().equals("CLOCK_SKEW") && one.getBrokerId() == id);
     }
 
     private static String reason(PartitionWriteResult result) {
