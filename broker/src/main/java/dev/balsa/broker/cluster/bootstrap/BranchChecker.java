@@ -11,7 +11,7 @@ import java.util.function.Supplier;
  * and the incarnations of their originals, so only their histories and addresses tell them apart. Node thread only.
  */
 final class BranchChecker {
-    /** What a node may do with a peer's message. */
+    /** The result of verifying a peer's message. */
     sealed interface Verdict {
         /** The peer's fences and the histories that it remembers apply to this node. */
         record Verified() implements Verdict {}
