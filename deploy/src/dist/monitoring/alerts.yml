@@ -143,7 +143,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} neither deletes nor compacts records, so its partitions keep growing.'
-          description: 'Restore its connection to the active controller.'
+          description: 'Restore its connections to the active controller and to a majority of the nodes, or finish the upgrade.'
 
       - alert: BalsaProduceErrors
         expr: |

@@ -81,7 +81,8 @@ public enum Metric {
             Type.GAUGE, "How far the system clock is ahead of the majority of the nodes; negative if it is behind."),
     CLOCK_JUMP_SECONDS(Type.GAUGE, "A jump of the majority's clocks that expiry does not follow yet, or 0."),
     RETENTION_PAUSED(
-            Type.GAUGE, "1 while retention and compaction wait for the controller to confirm the topic options."),
+            Type.GAUGE,
+            "1 while retention waits for the controller to confirm the topic options, or for a majority's time."),
     DISK_STATE(Type.GAUGE, "1 for the current state: open, congested, read_only or failed.", "directory", "state"),
     DISK_AVAILABLE_BYTES(Type.GAUGE, "Free space in the file system of a data directory.", "directory"),
     DISK_SIZE_BYTES(Type.GAUGE, "Size of the file system of a data directory.", "directory");

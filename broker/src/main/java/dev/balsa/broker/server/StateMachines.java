@@ -37,6 +37,7 @@ import dev.balsa.broker.replica.LifecyclePorts;
 import dev.balsa.broker.replica.ReplicaLifecycle;
 import dev.balsa.broker.retention.RetentionPorts;
 import dev.balsa.broker.statemachine.RecordEntryFactory;
+import dev.balsa.broker.time.MajorityClock;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
@@ -129,7 +130,8 @@ final class StateMachines {
     }
 
     BrokerReport.Expiry expiry() {
-        return new BrokerReport.Expiry(context.clusterClock().status(), metadataBarrier.isBlocked());
+        MajorityClock clock = context.clusterClock();
+        return new BrokerReport.Expiry(clock.status(), metadataBarrier.isBlocked() || clock.isExpiryPaused());
     }
 
     void sendMarkersWith(MarkerSender sender) {

@@ -8,7 +8,7 @@ package dev.balsa.broker.time;
  * @param estimateMs the most likely time, for timestamps that clients see
  * @param stampMs the latest plausible time, from which the age of new data counts
  * @param reachedMs the earliest plausible time
- * @param steadySinceMs {@code stampMs} has not jumped since it had this value
+ * @param steadySinceMs {@code stampMs} has followed the majority without a jump since it had this value
  */
 public record ClusterTime(long estimateMs, long stampMs, long reachedMs, long steadySinceMs) {
     /** A stored time that is further ahead of the present than this came from a wrong clock. */

@@ -67,9 +67,18 @@ public final class MajorityClock implements ClusterClock {
 
     private record Jump(long sizeMs, long untilMs) {}
 
-    /** All times are offsets from the monotonic clock, except {@code steadySinceMs}, which is a reading of it. */
+    /**
+     * All times are offsets from the monotonic clock, except {@code steadySinceMs}, which is a reading of it.
+     *
+     * @param steadySinceMs empty while other nodes may stamp data with an earlier time than {@code stamp}
+     */
     private record View(
-            long estimate, long stamp, OptionalLong reached, OptionalLong agreed, long steadySinceMs, Status status) {}
+            long estimate,
+            long stamp,
+            OptionalLong reached,
+            OptionalLong agreed,
+            OptionalLong steadySinceMs,
+            Status status) {}
 
     private final int nodeId;
     private final InstantSource system;
@@ -99,7 +108,12 @@ public final class MajorityClock implements ClusterClock {
         accepted = savedMs.isPresent() ? OptionalLong.of(savedMs.getAsLong() - nowMs) : OptionalLong.empty();
         long own = system.millis() - nowMs;
         view = new View(
-                own, Math.max(own, accepted.orElse(own)), accepted, OptionalLong.empty(), nowMs, new Status(0, 0, 0));
+                own,
+                Math.max(own, accepted.orElse(own)),
+                accepted,
+                OptionalLong.empty(),
+                OptionalLong.empty(),
+                new Status(0, 0, 0));
     }
 
     @Override
@@ -114,11 +128,16 @@ public final class MajorityClock implements ClusterClock {
                 baseMs + current.estimate(),
                 stampMs,
                 current.reached().isPresent() ? baseMs + current.reached().getAsLong() : 0,
-                stampMs - (nowMs - current.steadySinceMs()));
+                stampMs - (nowMs - current.steadySinceMs().orElse(nowMs)));
     }
 
     public Status status() {
         return view.status();
+    }
+
+    /** Whether nothing expires, because no time was saved and no majority has reported its clocks yet. */
+    public boolean isExpiryPaused() {
+        return view.reached().isEmpty();
     }
 
     /** Returns this node's system clock, for its peers. */
@@ -152,7 +171,7 @@ public final class MajorityClock implements ClusterClock {
         long own = systemMs - nowMs;
         Range majority = samples.majority(nodeIds.size());
         if (majority == null) {
-            publish(isConfirmed ? view.estimate() : latestSample(own), isConfirmed, own, nowMs);
+            publish(isConfirmed ? view.estimate() : latestSample(own), isConfirmed, own, nodeIds.size(), nowMs);
             return;
         }
         if (accepted.isEmpty()) {
@@ -161,7 +180,7 @@ public final class MajorityClock implements ClusterClock {
         }
         OptionalLong best = bestEstimate(majority, own);
         follow(best.orElse(majority.low()), best.isPresent(), nodeIds.size(), nowMs);
-        publish(best.orElse(majority.high()), best.isPresent(), own, nowMs);
+        publish(best.orElse(majority.high()), best.isPresent(), own, nodeIds.size(), nowMs);
     }
 
     private Stream<Range> peerAgreements() {
@@ -214,23 +233,22 @@ public final class MajorityClock implements ClusterClock {
         return agreeing > (nodes - 1) / 2;
     }
 
-    private void publish(long estimate, boolean isExact, long own, long nowMs) {
+    private void publish(long estimate, boolean isExact, long own, int nodes, long nowMs) {
         View before = view;
         long stamp = Math.max(estimate, accepted.orElse(estimate));
         OptionalLong reached =
                 accepted.isPresent() ? OptionalLong.of(Math.min(estimate, accepted.getAsLong())) : accepted;
-        // Between two clocks that disagree, the stamps come from one that no majority has confirmed.
-        boolean isSteady = Math.abs(stamp - before.stamp()) <= TOLERANCE_MS && isExact;
+        // Between two clocks that disagree, no majority has confirmed the stamps. After a jump back, a peer that has
+        // restarted already stamps data with the earlier time.
+        OptionalLong steadySinceMs = OptionalLong.empty();
+        if (isExact && (nodes == 1 || stamp - estimate <= TOLERANCE_MS)) {
+            boolean isSteady = Math.abs(stamp - before.stamp()) <= TOLERANCE_MS;
+            steadySinceMs = OptionalLong.of(isSteady ? before.steadySinceMs().orElse(nowMs) : nowMs);
+        }
         Status status = jump == null
                 ? new Status(own - estimate, 0, 0)
                 : new Status(own - estimate, jump.sizeMs(), Math.max(0, jump.untilMs() - nowMs));
-        view = new View(
-                estimate,
-                stamp,
-                reached,
-                isConfirmed ? accepted : OptionalLong.empty(),
-                isSteady ? before.steadySinceMs() : nowMs,
-                status);
+        view = new View(estimate, stamp, reached, isConfirmed ? accepted : OptionalLong.empty(), steadySinceMs, status);
         log(before.status(), status);
     }
 

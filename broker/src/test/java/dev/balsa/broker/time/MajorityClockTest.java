@@ -144,6 +144,53 @@ class MajorityClockTest {
     }
 
     @Test
+    void pauseDoesNotMakeAnUnconfirmedTimeSteady() {
+        start(0, YEAR_MS);
+        trueMs += 60_000;
+        assertEquals(trueMs, nodes.get(0).now().expiryMs(1_000));
+    }
+
+    @Test
+    void dataOfARestartedNodeDoesNotExpireByTheTimeBeforeACorrection() {
+        start(YEAR_MS, YEAR_MS, YEAR_MS);
+        passMs(2 * WEEK_MS);
+        nodes.forEach(node -> node.errorMs = 0);
+        passMs(0);
+        nodes.get(0).stop();
+        nodes.get(0).start();
+        passMs(60_000);
+        assertEquals(trueMs, nodes.get(0).now().stampMs());
+        assertEquals(trueMs, nodes.get(1).now().expiryMs(WEEK_MS));
+        assertEquals(trueMs, nodes.get(1).now().expiryMs(1_000));
+    }
+
+    @Test
+    void expiryIsPausedUntilAMajorityHasReportedItsClocks() {
+        nodes.add(new Node());
+        nodes.add(new Node());
+        start(0);
+        Node node = nodes.getLast();
+        passMs(WEEK_MS);
+        assertEquals(0, node.now().expiryMs(1_000));
+        assertTrue(node.clock.isExpiryPaused());
+
+        nodes.getFirst().start();
+        passMs(0);
+        assertKnowsTheTime(node);
+        assertFalse(node.clock.isExpiryPaused());
+    }
+
+    @Test
+    void shortRetentionContinuesOnASingleNodeAfterAJumpBack() {
+        start(YEAR_MS);
+        Node node = nodes.getFirst();
+        node.errorMs = 0;
+        passMs(60_000);
+        assertEquals(trueMs + YEAR_MS, node.now().stampMs());
+        assertEquals(node.now().stampMs(), node.now().expiryMs(1_000));
+    }
+
+    @Test
     void isolatedNodeContinuesOnItsMonotonicClock() {
         start(0, 0, 0);
         nodes.get(1).stop();

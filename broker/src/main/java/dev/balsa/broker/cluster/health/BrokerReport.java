@@ -44,7 +44,8 @@ public record BrokerReport(
     /**
      * The evidence that the broker needs to remove data.
      *
-     * @param isRetentionPaused the controller does not confirm that the broker's topic options are current
+     * @param isRetentionPaused the controller does not confirm that the broker's topic options are current, or no
+     *     majority has told it the time
      */
     public record Expiry(MajorityClock.Status clock, boolean isRetentionPaused) {
         public static final Expiry NORMAL = new Expiry(new MajorityClock.Status(0, 0, 0), false);

@@ -204,8 +204,9 @@ final class ProblemList {
                 .map(id -> new Problem(
                         Kind.RETENTION_PAUSED,
                         id,
-                        "broker " + id + " has paused retention and compaction, because the active controller does not"
-                                + " confirm its topic options; restore their connection, or finish the upgrade"));
+                        "broker " + id + " has paused retention, because it cannot confirm its topic options with the"
+                                + " active controller, or the time with a majority of the nodes; restore their"
+                                + " connections, or finish the upgrade"));
         return Stream.concat(jump, paused).toList();
     }
 
