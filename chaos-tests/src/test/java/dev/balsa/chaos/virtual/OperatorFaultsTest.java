@@ -37,6 +37,16 @@ class OperatorFaultsTest {
     }
 
     @Test
+    void fiveBrokersRecoverFromARollbackWithoutAWitness() {
+        Fault restore = new Fault.Operator(FaultKind.RESTORE_WITHOUT_WITNESS);
+        VirtualResult result = VirtualRun.run(
+                1,
+                with(new PlannedFault(1, 0, 2_000, restore, new Target.Leader("orders-0")))
+                        .withBrokers(5));
+        assertTrue(result.passed(), result::toString);
+    }
+
+    @Test
     void everyDiskIsWipedInTurnGatedOnlyByHealth() {
         PlannedFault[] wipes = IntStream.rangeClosed(1, 3)
                 .mapToObj(id ->

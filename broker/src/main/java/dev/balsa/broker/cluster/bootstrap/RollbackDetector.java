@@ -11,6 +11,7 @@ import dev.balsa.proto.internal.v1.PeerHello;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -264,10 +265,11 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
 
     @Override
     public NodeState onRequest(NodeState request) throws IOException {
-        if (verify(request, false) instanceof Verdict.Verified && exchangeFences(request)) {
-            receive(request, false);
-        }
+        List<String> abandoned = verify(request, false) instanceof Verdict.Verified && exchangeFences(request)
+                ? receive(request, false)
+                : List.of();
         return state(request.getNodeId(), request.getComplete())
+                .addAllAbandonedBranches(abandoned)
                 .setIdInUse(isDuplicate(request))
                 .setDecommissioned(isDecommissioned(request.getNodeId(), request.getIncarnation()))
                 .build();
@@ -361,10 +363,14 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         return store.fenced().keySet().equals(peer.getFencedMap().keySet());
     }
 
-    /** @param informed the peer built this message knowing all partners of this node */
-    private void receive(NodeState peer, boolean informed) throws IOException {
+    /**
+     * Returns the restored directories with which the peer may have diverged from this node.
+     *
+     * @param informed the peer built this message knowing all partners of this node
+     */
+    private List<String> receive(NodeState peer, boolean informed) throws IOException {
         if (isDuplicate(peer)) {
-            return;
+            return List.of();
         }
         announced.put(peer.getNodeId(), new Announcement(peer.getEndpoint(), peer.getIncarnation()));
         // The controllers may have changed while this node was away, or since its configuration was written.
@@ -374,20 +380,25 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
             onRollbackOf(peer.getHistory(), fork);
         }
         boolean current = true;
+        List<String> abandoned = new ArrayList<>();
         for (DirectoryHistory known : peer.getKnownList()) {
             if (known.getIncarnation().equals(self.getIncarnation())) {
                 current = checkOwn(known, peer.getNodeId(), informed);
-            } else {
-                checkThirdParty(known);
+            } else if (checkThirdParty(known, peer)) {
+                abandoned.add(known.getIncarnation());
             }
         }
-        if (current
+        checkAbandoned(peer);
+        if (!abandoned.isEmpty()) {
+            revokeIf(other -> other.getNodeId() == peer.getNodeId());
+        } else if (current
                 && eviction == null
                 && peer.getRunning()
                 && !peer.getIdInUse()
                 && lineage instanceof Lineage.Continues) {
             accept(peer);
         }
+        return eviction == null ? abandoned : List.of();
     }
 
     private boolean checkOwn(DirectoryHistory remembered, int witness, boolean informed) {
@@ -409,45 +420,55 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         return false;
     }
 
-    private void checkThirdParty(DirectoryHistory history) {
+    /** Returns whether the peer that remembers this history has to abandon its logs because of it. */
+    private boolean checkThirdParty(DirectoryHistory history, NodeState peer) {
         // A node that never met a directory cannot tell which of its branches the local logs follow.
         if (store.peer(history.getIncarnation()) == null || store.fenced().containsKey(history.getIncarnation())) {
-            return;
+            return false;
         }
         Lineage lineage = store.lineage(history);
         if (lineage instanceof Lineage.Continues) {
             store.remember(history);
         } else if (lineage instanceof Lineage.Forked fork && fork.later()) {
-            onRollbackOf(history, fork);
+            List<Integer> controllers = host.image()
+                    .membership()
+                    .controllersOr(List.copyOf(self.getVotersMap().keySet()));
+            return onRollbackOf(history, fork).affects(peer.getIncarnation(), Set.copyOf(controllers));
         }
+        return false;
     }
 
-    /**
-     * A majority that includes a restored voter can reuse a term, so equal terms and indexes no longer imply equal
-     * entries and Raft cannot find the conflict. The possibility of such a majority therefore counts as divergence.
-     */
-    private void onRollbackOf(DirectoryHistory restored, Lineage.Forked fork) {
+    private Divergence onRollbackOf(DirectoryHistory restored, Lineage.Forked fork) {
         if (loggedRollbacks.add(restored.getIncarnation())) {
             LOG.warn("Node {} was restored from an older copy of its data directory", restored.getNodeId());
         }
-        if (fork.partners().isEmpty()) {
-            return;
+        Divergence divergence =
+                Divergence.of(restored.getIncarnation(), fork.partners(), host.voterSets(), host.image());
+        if (divergence.branchPrevails(targets().size() + 1)) {
+            evictAsDiverged(restored, "while node " + self.getNodeId() + " was unreachable");
         }
-        for (List<ReplicaId> voters : host.voterSets()) {
-            List<String> incarnations =
-                    voters.stream().map(voter -> voter.incarnation().toString()).toList();
-            long partners =
-                    incarnations.stream().filter(fork.partners()::contains).count();
-            if (incarnations.contains(restored.getIncarnation()) && 1 + partners > voters.size() / 2) {
-                evict(
-                        Eviction.Cause.DIVERGED,
-                        "node " + restored.getNodeId()
-                                + " was restored from an older copy and formed a majority while node "
-                                + self.getNodeId()
-                                + " was unreachable, so the logs diverged and acknowledged records may be missing from the cluster");
-                return;
+        return divergence;
+    }
+
+    /** The witness's word is not enough: its history of the restored directory has to prove the rollback. */
+    private void checkAbandoned(NodeState witness) {
+        for (DirectoryHistory original : witness.getKnownList()) {
+            DirectoryHistory followed = store.peer(original.getIncarnation());
+            if (witness.getAbandonedBranchesList().contains(original.getIncarnation())
+                    && followed != null
+                    && Lineage.of(original, followed) instanceof Lineage.Forked fork
+                    && fork.later()) {
+                evictAsDiverged(followed, "with node " + self.getNodeId() + " while most nodes were unreachable");
             }
         }
+    }
+
+    private void evictAsDiverged(DirectoryHistory restored, String circumstance) {
+        evict(
+                Eviction.Cause.DIVERGED,
+                "node " + restored.getNodeId() + " was restored from an older copy and formed a majority "
+                        + circumstance
+                        + ", so the logs diverged and acknowledged records may be missing from the cluster");
     }
 
     private void accept(NodeState peer) throws IOException {
