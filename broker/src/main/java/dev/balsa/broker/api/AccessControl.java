@@ -111,14 +111,8 @@ public final class AccessControl implements MetadataListener {
         SecurityImage security = isRestricted || principal.credentialId() != 0 ? loaded() : current();
         requireCurrent(security, principal);
         // The client's own listener ends its requests when the token expires, but by a clock that may be behind.
-        if (principal.expiresAtMs() != Principal.NEVER
-                && context.listener().equals(RequestContext.PEER_LISTENER)
-                && wallClock.millis() >= principal.expiresAtMs()) {
-            // Retriable, since the client may have renewed a token that expired on the way.
-            throw Failure.of(
-                            ErrorReason.AUTHENTICATION_UNAVAILABLE,
-                            "the token has expired by this broker's clock; retry with a new one")
-                    .toException();
+        if (context.listener().equals(RequestContext.PEER_LISTENER)) {
+            requireUnexpired(principal, wallClock);
         }
         return new Access(context, security, isRestricted, settings.isEnabled(), audit);
     }
@@ -129,6 +123,16 @@ public final class AccessControl implements MetadataListener {
      */
     public static ControllerCommand onBehalfOf(Principal principal, ControllerCommand command) {
         return new ControllerCommand.Conditional(image -> requireCurrent(image.security(), principal), command);
+    }
+
+    static void requireUnexpired(Principal principal, InstantSource wallClock) throws FailureException {
+        if (principal.expiresAtMs() != Principal.NEVER && wallClock.millis() >= principal.expiresAtMs()) {
+            // Retriable, since the client may have renewed a token that expired on the way.
+            throw Failure.of(
+                            ErrorReason.AUTHENTICATION_UNAVAILABLE,
+                            "the token has expired by this broker's clock; retry with a new one")
+                    .toException();
+        }
     }
 
     private static void requireCurrent(SecurityImage security, Principal principal) throws FailureException {

@@ -79,7 +79,7 @@ public final class MetadataApi {
                 allowed.add(name);
             }
         }
-        return autoCreation.ensure(context.principal(), allowed).thenApply(failures -> {
+        return autoCreation.ensure(access, allowed).thenApply(failures -> {
             permanent.putAll(failures);
             permanent.values().removeIf(failure -> failure.reason().isRetriable());
             return permanent;

@@ -176,7 +176,7 @@ public final class ProduceApi {
             List<String> names = request.writes().stream()
                     .map(write -> write.partition().topic())
                     .toList();
-            return topics.ensure(access.context().principal(), access.isRestricted() ? creatable(access, names) : names)
+            return topics.ensure(access, access.isRestricted() ? creatable(access, names) : names)
                     .thenCompose(failures -> write(access, meter, request, forwarding, deadlineNanos)
                             .thenApply(results -> countErrors(explain(results, names, failures))))
                     .whenComplete((_, _) -> budget.release(share, request.sizeBytes()))

@@ -1,6 +1,5 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.error.Failure;
 import java.util.Collection;
 import java.util.Map;
@@ -16,5 +15,5 @@ public interface TopicAutoCreation {
      *
      * @return by name, why a topic is not usable
      */
-    CompletableFuture<Map<String, Failure>> ensure(Principal client, Collection<String> names);
+    CompletableFuture<Map<String, Failure>> ensure(Access client, Collection<String> names);
 }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -22,14 +21,14 @@ public final class TopicAutoCreator implements TopicAutoCreation {
     private static final long RETRY_MS = 200;
 
     private final MetadataSource metadata;
-    private final BiFunction<Principal, String, CompletableFuture<Void>> create;
+    private final BiFunction<TopicCreator, String, CompletableFuture<Void>> create;
     private final TopicVisibility visibility;
     private final Map<String, CompletableFuture<Optional<Failure>>> inFlight = new ConcurrentHashMap<>();
 
     /** @param create sends an idempotent creation request to the controller */
     public TopicAutoCreator(
             MetadataSource metadata,
-            BiFunction<Principal, String, CompletableFuture<Void>> create,
+            BiFunction<TopicCreator, String, CompletableFuture<Void>> create,
             TopicVisibility visibility) {
         this.metadata = metadata;
         this.create = create;
@@ -37,7 +36,7 @@ public final class TopicAutoCreator implements TopicAutoCreation {
     }
 
     @Override
-    public CompletableFuture<Map<String, Failure>> ensure(Principal client, Collection<String> names) {
+    public CompletableFuture<Map<String, Failure>> ensure(Access client, Collection<String> names) {
         MetadataImage image = metadata.image();
         Map<String, CompletableFuture<Optional<Failure>>> attempts = new TreeMap<>();
         for (String name : names) {
@@ -53,7 +52,7 @@ public final class TopicAutoCreator implements TopicAutoCreation {
         });
     }
 
-    private CompletableFuture<Optional<Failure>> attempt(Principal client, String name) {
+    private CompletableFuture<Optional<Failure>> attempt(Access client, String name) {
         try {
             TopicName.checkForUsers(name);
         } catch (FailureException e) {
@@ -68,7 +67,8 @@ public final class TopicAutoCreator implements TopicAutoCreation {
         if (running != null) {
             return running;
         }
-        CompletableFuture<Boolean> created = create.apply(client, name).thenCompose(_ -> visibility.awaitTopic(name));
+        CompletableFuture<Boolean> created =
+                create.apply(TopicCreator.of(client), name).thenCompose(_ -> visibility.awaitTopic(name));
         var _ = created.whenComplete((isUsable, thrown) -> {
             inFlight.remove(name);
             if (thrown != null) {
@@ -82,9 +82,10 @@ public final class TopicAutoCreator implements TopicAutoCreation {
 
     /** The controller's leader hints and unknown outcomes would be mistaken for those of the write. */
     private static Failure forProducer(String name, Failure cause) {
-        if (cause.reason() == ErrorReason.CREDENTIALS_INVALID) {
+        if (cause.reason() == ErrorReason.CREDENTIALS_INVALID
+                || cause.reason() == ErrorReason.TOPIC_AUTHORIZATION_FAILED) {
             // Other principals may share the attempt.
-            return notReady(name, "the controller has rejected the credentials of the client that asked first");
+            return notReady(name, "the controller has rejected the client that asked first");
         }
         return cause.reason().isRetriable() || !cause.reason().isDefinite() ? notReady(name, cause.message()) : cause;
     }

@@ -1,9 +1,9 @@
 package dev.balsa.broker.peer;
 
-import dev.balsa.broker.access.Principal;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.KnownLeaders;
+import dev.balsa.broker.api.TopicCreator;
 import dev.balsa.broker.cluster.session.ControllerLink;
 import dev.balsa.broker.cluster.session.DiskStats;
 import dev.balsa.broker.error.ErrorReason;
@@ -147,11 +147,14 @@ public final class ControllerClient implements ControllerLink {
     }
 
     /** Creates a topic with the default settings unless it exists. Thread-safe. */
-    public CompletableFuture<Void> autoCreateTopic(Principal client, String name) {
+    public CompletableFuture<Void> autoCreateTopic(TopicCreator client, String name) {
         AutoCreateTopicRequest request = AutoCreateTopicRequest.newBuilder()
                 .setName(name)
-                .setPrincipal(client.name())
-                .setCredentialId(client.credentialId())
+                .setPrincipal(client.principal().name())
+                .setCredentialId(client.principal().credentialId())
+                .setExpiresAtMs(client.principal().expiresAtMs())
+                .setClientHost(client.host())
+                .setRestricted(client.isRestricted())
                 .build();
         return call(
                         () -> local.autoCreateTopic(request, TIMEOUT_NANOS),

@@ -1,9 +1,9 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.access.Principal;
-import dev.balsa.broker.api.AccessControl;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.TopicCreator;
 import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.CommandReply;
 import dev.balsa.broker.controller.CommandResult;
@@ -41,6 +41,7 @@ import dev.balsa.proto.internal.v1.ReportReplicasResponse;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +59,7 @@ public final class ControllerHandler {
     private final BrokerLiveness liveness;
     private final MetadataSource metadata;
     private final MonotonicClock clock;
+    private final InstantSource wallClock;
     private final Consumer<ReplicaId> observers;
 
     /** @param observers makes sure that the metadata log is replicated to a broker */
@@ -67,6 +69,7 @@ public final class ControllerHandler {
             BrokerLiveness liveness,
             MetadataSource metadata,
             MonotonicClock clock,
+            InstantSource wallClock,
             Consumer<ReplicaId> observers) {
         this.observers = observers;
         this.identity = identity;
@@ -74,6 +77,7 @@ public final class ControllerHandler {
         this.liveness = liveness;
         this.metadata = metadata;
         this.clock = clock;
+        this.wallClock = wallClock;
     }
 
     CompletableFuture<RegisterBrokerResponse> register(RegisterBrokerRequest request, long timeoutNanos) {
@@ -155,10 +159,14 @@ public final class ControllerHandler {
     }
 
     CompletableFuture<AutoCreateTopicResponse> autoCreateTopic(AutoCreateTopicRequest request, long timeoutNanos) {
-        var client = new Principal(request.getPrincipal(), request.getCredentialId());
+        long expiresAtMs = request.hasExpiresAtMs() ? request.getExpiresAtMs() : Principal.NEVER;
+        var client = new TopicCreator(
+                new Principal(request.getPrincipal(), request.getCredentialId(), expiresAtMs),
+                request.getClientHost(),
+                request.getRestricted());
         var create = new CreateTopic(request.getName(), 0, 0, Map.of(), false);
         return controller
-                .submit(AccessControl.onBehalfOf(client, create), clock.nanos() + timeoutNanos)
+                .submit(client.authorized(create, wallClock), clock.nanos() + timeoutNanos)
                 .thenApply(reply -> AutoCreateTopicResponse.getDefaultInstance())
                 .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof FailureException expected
                                 && expected.failure().reason() == ErrorReason.TOPIC_EXISTS

@@ -98,6 +98,7 @@ final class ControlPlane {
                 machines.liveness,
                 metadata,
                 clock,
+                context.wallClock(),
                 broker -> replication.host.addObserver(GroupId.METADATA, broker));
         controller = new ControllerClient(
                 identity,

@@ -69,6 +69,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -214,14 +215,7 @@ class AccessControlTest {
                         AclBinding.allow(
                                 "User:" + user, Operation.ALTER, ResourceType.CLUSTER, AclBinding.CLUSTER_NAME),
                         topic(user, ALL, user)));
-        int controller = cluster.call(1, ADMIN, MetadataServiceGrpc.getGetMetadataMethod(), "")
-                .response()
-                .getControllerId();
-        int stale = controller % BROKERS.size() + 1;
-        String fault = "fault {drop_messages {peers: " + controller + " percent: 100}} lease_ms: 60000";
-        cluster.call(stale, ADMIN, FaultServiceGrpc.getInjectFaultMethod(), fault)
-                .response();
-        try {
+        withStaleBroker((controller, stale) -> {
             String name = "name: '" + user + "'";
             var revocation = change.equals("deleted")
                     ? cluster.call(controller, ADMIN, SecurityServiceGrpc.getDeleteUserMethod(), name)
@@ -238,6 +232,37 @@ class AccessControlTest {
             cluster.call(stale, user, ProduceServiceGrpc.getProduceMethod(), write(user, 1))
                     .errors();
             assertNull(cluster.brokers().broker(controller).image().topic(user));
+        });
+    }
+
+    @Test
+    void theControllerCreatesNoTopicForARevokedAcl() {
+        String user = "stale-creator";
+        AclBinding create = topic(user, CREATE, user);
+        cluster.addUser(user, List.of(create, topic(user, WRITE, user)));
+        withStaleBroker((controller, stale) -> {
+            Map<String, Object> options = cluster.options(ADMIN);
+            options.put("bootstrap.servers", "127.0.0.1:" + cluster.brokers().clientPort(controller));
+            try (BalsaAdmin admin = new BalsaAdmin(options)) {
+                admin.security().deleteAcls(List.of(create));
+            }
+            var produce = cluster.call(stale, user, ProduceServiceGrpc.getProduceMethod(), write(user, 1));
+            assertTrue(produce.text().contains("the controller has rejected"), produce.text());
+            assertNull(cluster.brokers().broker(controller).image().topic(user));
+        });
+    }
+
+    /** Runs the test with the ids of the controller and of a broker that receives no more metadata. */
+    private void withStaleBroker(BiConsumer<Integer, Integer> test) {
+        int controller = cluster.call(1, ADMIN, MetadataServiceGrpc.getGetMetadataMethod(), "")
+                .response()
+                .getControllerId();
+        int stale = controller % BROKERS.size() + 1;
+        String fault = "fault {drop_messages {peers: " + controller + " percent: 100}} lease_ms: 60000";
+        cluster.call(stale, ADMIN, FaultServiceGrpc.getInjectFaultMethod(), fault)
+                .response();
+        try {
+            test.accept(controller, stale);
         } finally {
             cluster.call(stale, ADMIN, FaultServiceGrpc.getHealFaultsMethod(), "")
                     .response();
