@@ -18,6 +18,8 @@ import org.apache.kafka.common.requests.ResponseHeader;
 
 /** One blocking connection that sends requests at a chosen version, or arbitrary bytes. */
 public final class RawClient implements AutoCloseable {
+    private static final int CORRELATION_ID = 7;
+
     private final Socket socket;
     private final DataInputStream input;
 
@@ -34,7 +36,11 @@ public final class RawClient implements AutoCloseable {
 
     /** Returns a request with its length prefix. */
     public static byte[] frame(ApiMessage body, int version) {
-        var header = new RequestHeader(ApiKeys.forId(body.apiKey()), (short) version, "raw", 7);
+        return frame(body, version, CORRELATION_ID);
+    }
+
+    private static byte[] frame(ApiMessage body, int version, int correlationId) {
+        var header = new RequestHeader(ApiKeys.forId(body.apiKey()), (short) version, "raw", correlationId);
         ByteBuffer bytes = RequestUtils.serialize(header.data(), header.headerVersion(), body, (short) version);
         return ByteBuffer.allocate(Integer.BYTES + bytes.remaining())
                 .putInt(bytes.remaining())
@@ -47,14 +53,23 @@ public final class RawClient implements AutoCloseable {
     }
 
     public <R extends ApiMessage> R call(ApiMessage body, int version, Class<R> type) throws IOException {
-        send(frame(body, version));
-        return type.cast(receive(ApiKeys.forId(body.apiKey()), version));
+        return call(body, version, CORRELATION_ID, type);
+    }
+
+    public <R extends ApiMessage> R call(ApiMessage body, int version, int correlationId, Class<R> type)
+            throws IOException {
+        send(frame(body, version, correlationId));
+        return type.cast(receive(ApiKeys.forId(body.apiKey()), version, correlationId));
     }
 
     public ApiMessage receive(ApiKeys key, int version) throws IOException {
+        return receive(key, version, CORRELATION_ID);
+    }
+
+    private ApiMessage receive(ApiKeys key, int version, int correlationId) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(input.readNBytes(input.readInt()));
         assertEquals(
-                7,
+                correlationId,
                 ResponseHeader.parse(bytes, key.responseHeaderVersion((short) version))
                         .correlationId());
         ApiMessage response = key.messageType.newResponse();

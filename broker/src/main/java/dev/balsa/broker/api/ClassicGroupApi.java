@@ -61,7 +61,7 @@ public final class ClassicGroupApi {
     public CompletableFuture<?> heartbeat(
             RequestContext context, GroupRequest.ClassicHeartbeat heartbeat, int sizeBytes) throws FailureException {
         accessControl.of(context).require(AclOperation.READ, Resource.group(heartbeat.group()));
-        return router.submit(heartbeat, sizeBytes, clock.nanos() + context.timeoutNanos());
+        return router.submitInOrder(context, heartbeat, sizeBytes, clock.nanos() + context.timeoutNanos());
     }
 
     /** Removes a member from a group of either type. The cause is truncated to 249 characters. */
@@ -77,7 +77,8 @@ public final class ClassicGroupApi {
             throws FailureException {
         long deadlineNanos = clock.nanos() + context.timeoutNanos();
         return router.route(request.group(), coordinator -> {
-            CompletableFuture<CoordinatorReply> reply = coordinator.submit(request, sizeBytes, 0, deadlineNanos);
+            CompletableFuture<CoordinatorReply> reply =
+                    coordinator.submit(request, context.sequence(), sizeBytes, 0, deadlineNanos);
             context.onCancel(() -> reply.cancel(false));
             return reply;
         });

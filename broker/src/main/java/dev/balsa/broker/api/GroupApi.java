@@ -149,7 +149,8 @@ public final class GroupApi {
         int waitMs = Math.clamp(maxWaitMs, 0, Math.clamp(TimeUnit.NANOSECONDS.toMillis(timeoutNanos), 1, MAX_WAIT_MS));
         return router.route(
                         heartbeat.group(),
-                        coordinator -> coordinator.submit(authorized, sizeBytes, waitMs, deadlineNanos))
+                        coordinator ->
+                                coordinator.submit(authorized, context.sequence(), sizeBytes, waitMs, deadlineNanos))
                 .thenCompose(reply -> Futures.attempt(() -> {
                     Member member = Objects.requireNonNull(reply.member(), "heartbeat response without a member");
                     // The request omits an unchanged subscription, and the ACLs may have changed during the long poll.
@@ -194,7 +195,7 @@ public final class GroupApi {
         accessControl.of(context).require(AclOperation.READ, Resource.group(leave.group()));
         GroupRequest truncated = new GroupRequest.Leave(
                 leave.group(), leave.memberId(), leave.memberEpoch(), leave.keepPartitions(), truncate(leave.cause()));
-        return router.submit(truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
+        return router.submitInOrder(context, truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
     }
     /** Deletes an empty group and its offsets. Fails with {@code UNSTABLE_OFFSET} while it has pending offsets. */
     public CompletableFuture<?> delete(RequestContext context, String group) throws FailureException {

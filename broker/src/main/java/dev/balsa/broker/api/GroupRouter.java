@@ -38,6 +38,14 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
         return route(request.group(), coordinator -> coordinator.submit(request, sizeBytes, 0, deadlineNanos));
     }
 
+    /** Submits a request of a member, with its {@link RequestContext#sequence}. */
+    CompletableFuture<CoordinatorReply> submitInOrder(
+            RequestContext client, GroupRequest request, int sizeBytes, long deadlineNanos) throws FailureException {
+        return route(
+                request.group(),
+                coordinator -> coordinator.submit(request, client.sequence(), sizeBytes, 0, deadlineNanos));
+    }
+
     /** Submits a request after a brief wait for the markers that it depends on. */
     CompletableFuture<CoordinatorReply> submit(
             GroupRequest request, Predicate<PendingOffsets> isStable, int sizeBytes, long deadlineNanos)

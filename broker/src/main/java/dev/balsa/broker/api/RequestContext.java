@@ -7,6 +7,9 @@ public interface RequestContext {
     /** The {@link #listener} of a request that another broker has forwarded. */
     String PEER_LISTENER = "peer";
 
+    /** The {@link #sequence} of a request whose order is unknown. */
+    int UNORDERED = -1;
+
     /** The identity that the listener established for the client. */
     Principal principal();
     /** The name of the listener that received the request. */
@@ -24,6 +27,13 @@ public interface RequestContext {
     void onCancel(Runnable handler);
     /** The account charged for this request. The front end closes it once the response has been written. */
     MemoryAccount memory();
+    /**
+     * A number that grows, modulo 2^31, with each request that the client sends to its group coordinator, across
+     * connections; or {@link #UNORDERED}.
+     */
+    default int sequence() {
+        return UNORDERED;
+    }
     /** The time available for processing, given the request's own timeout; see {@link Timeouts}. */
     default long timeoutNanos(long timeoutMs) {
         return Timeouts.effectiveNanos(timeoutMs, remainingNanos());

@@ -10,6 +10,7 @@ import dev.balsa.broker.listener.ListenerPorts;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.ApiTable;
 import dev.balsa.kafka.protocol.BoundedReader;
+import dev.balsa.kafka.protocol.ClientSoftware;
 import dev.balsa.kafka.protocol.KafkaConnection;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -51,6 +52,7 @@ final class Exchange implements KafkaRequest {
     private final boolean isRawToken;
     private final boolean hasMemory;
     private final int sizeBytes;
+    private final int sequence;
     private final Cancellation cancellation = new Cancellation();
     private final long receivedNanos = System.nanoTime();
     private Errors outcome = Errors.NONE;
@@ -97,6 +99,8 @@ final class Exchange implements KafkaRequest {
             request = new ApiVersionsRequest(new ApiVersionsRequestData(), (short) 0, version);
         }
         hasMemory = memory.reserve(reader.objectBytes());
+        sequence =
+                ClientSoftware.of(connection).ordersRequests() ? header.correlationId() & Integer.MAX_VALUE : UNORDERED;
     }
 
     ApiKeys key() {
@@ -227,6 +231,11 @@ final class Exchange implements KafkaRequest {
     @Override
     public String clientHost() {
         return connection.clientHost();
+    }
+
+    @Override
+    public int sequence() {
+        return sequence;
     }
 
     @Override

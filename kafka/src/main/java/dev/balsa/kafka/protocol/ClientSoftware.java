@@ -3,6 +3,7 @@ package dev.balsa.kafka.protocol;
 /** The library that a client has named in ApiVersions (KIP-511). Event loop only. */
 public final class ClientSoftware {
     private boolean isJava;
+    private boolean isLibrdkafka;
 
     private ClientSoftware() {}
 
@@ -12,6 +13,12 @@ public final class ClientSoftware {
 
     public void setName(String name) {
         isJava = name.equals("apache-kafka-java");
+        isLibrdkafka = name.contains("rdkafka") || name.startsWith("confluent-kafka-");
+    }
+
+    /** Whether its correlation ids keep growing across connections to a coordinator, which the protocol leaves open. */
+    public boolean ordersRequests() {
+        return isJava || isLibrdkafka;
     }
 
     /** Whether its producer raises its epoch after {@code UNKNOWN_PRODUCER_ID}. Those of librdkafka and kafkajs can fail for good. */

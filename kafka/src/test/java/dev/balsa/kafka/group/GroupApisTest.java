@@ -4,6 +4,7 @@ import static dev.balsa.kafka.KafkaTestCluster.eventually;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -37,6 +38,8 @@ import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.GroupSubscribedToTopicException;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
@@ -63,6 +66,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(180)
@@ -356,6 +360,118 @@ class GroupApisTest {
             heartbeat(client, "a", joined.memberEpoch(), null);
             assertEquals(2, partitions(heartbeat(client, "c", third.memberEpoch(), null)));
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"apache-kafka-java,-1,0", "librdkafka,-2,0", "confluent-kafka-go,-1,2147483645"})
+    void lateLeaveDoesNotAffectAMemberThatHasJoinedAgain(String software, int leaveEpoch, int firstId)
+            throws IOException {
+        var join = new ConsumerGroupHeartbeatRequestData()
+                .setGroupId("late-" + software)
+                .setMemberId("a")
+                .setInstanceId("one")
+                .setSubscribedTopicNames(List.of(TOPIC));
+        var leave = join.duplicate().setMemberEpoch(leaveEpoch);
+        Class<ConsumerGroupHeartbeatResponseData> type = ConsumerGroupHeartbeatResponseData.class;
+        try (RawClient abandoned = connect(software);
+                RawClient current = connect(software)) {
+            abandoned.call(join, 1, firstId + 1, type);
+            assertEquals(4, partitions(current.call(join, 1, (firstId + 3) & Integer.MAX_VALUE, type)));
+
+            assertNotEquals(0, abandoned.call(leave, 1, firstId + 2, type).errorCode());
+            var other = join.duplicate().setMemberId("b").setInstanceId(null);
+            assertEquals(0, partitions(current.call(other, 1, type)));
+
+            assertError(Errors.NONE, current.call(leave, 1, 10, type).errorCode());
+        }
+    }
+
+    @Test
+    void leaveOfAClientWithUnorderedCorrelationIdsTakesEffect() throws IOException {
+        var join = new ConsumerGroupHeartbeatRequestData()
+                .setGroupId("unordered")
+                .setMemberId("a")
+                .setSubscribedTopicNames(List.of(TOPIC));
+        try (RawClient client = connect("other")) {
+            client.call(join, 1, 9, ConsumerGroupHeartbeatResponseData.class);
+            var left = client.call(join.setMemberEpoch(-1), 1, 1, ConsumerGroupHeartbeatResponseData.class);
+            assertError(Errors.NONE, left.errorCode());
+        }
+    }
+
+    @Test
+    void memberWhoseCorrelationIdsRestartJoinsByRetrying() throws IOException {
+        var join = new ConsumerGroupHeartbeatRequestData()
+                .setGroupId("renumbered")
+                .setMemberId("a")
+                .setSubscribedTopicNames(List.of(TOPIC));
+        Class<ConsumerGroupHeartbeatResponseData> type = ConsumerGroupHeartbeatResponseData.class;
+        try (RawClient client = connect("apache-kafka-java")) {
+            client.call(join, 1, 1_000, type);
+            for (int id = 1; id <= 5; id++) {
+                assertError(
+                        Errors.COORDINATOR_LOAD_IN_PROGRESS,
+                        client.call(join, 1, id, type).errorCode());
+            }
+            assertEquals(4, partitions(client.call(join, 1, 6, type)));
+        }
+    }
+
+    /** A classic client discards its member id when it leaves, so the id identifies a late request. */
+    @Test
+    void lateClassicLeaveDoesNotRemoveTheSuccessorOfAStaticMember() throws IOException {
+        var join = classicJoin("late-leave").setGroupInstanceId("one");
+        try (RawClient client = connect("other")) {
+            String first = client.call(join, 5, JoinGroupResponseData.class).memberId();
+            client.call(join, 5, JoinGroupResponseData.class);
+            var identity = new LeaveGroupRequestData.MemberIdentity()
+                    .setMemberId(first)
+                    .setGroupInstanceId("one");
+            var leave = new LeaveGroupRequestData().setGroupId(join.groupId()).setMembers(List.of(identity));
+            var left = client.call(leave, 3, LeaveGroupResponseData.class);
+            assertError(Errors.FENCED_INSTANCE_ID, left.members().getFirst().errorCode());
+        }
+    }
+
+    @Test
+    void lateClassicJoinStartsNoGeneration() throws IOException {
+        var join = classicJoin("late-join");
+        try (RawClient abandoned = connect("apache-kafka-java");
+                RawClient current = connect("apache-kafka-java")) {
+            join.setMemberId(
+                    abandoned.call(join, 5, 1, JoinGroupResponseData.class).memberId());
+            int generation =
+                    current.call(join, 5, 3, JoinGroupResponseData.class).generationId();
+            var sync = new SyncGroupRequestData()
+                    .setGroupId(join.groupId())
+                    .setMemberId(join.memberId())
+                    .setGenerationId(generation);
+            assertError(
+                    Errors.NONE,
+                    current.call(sync, 3, 4, SyncGroupResponseData.class).errorCode());
+
+            abandoned.call(join, 5, 2, JoinGroupResponseData.class);
+            assertError(
+                    Errors.NONE,
+                    current.call(sync, 3, 5, SyncGroupResponseData.class).errorCode());
+        }
+    }
+
+    private static JoinGroupRequestData classicJoin(String group) {
+        var join = new JoinGroupRequestData()
+                .setGroupId(group)
+                .setSessionTimeoutMs(30_000)
+                .setRebalanceTimeoutMs(30_000)
+                .setProtocolType("custom");
+        join.protocols().add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("any"));
+        return join;
+    }
+
+    private static RawClient connect(String software) throws IOException {
+        RawClient client = new RawClient(cluster.kafkaPort(1));
+        var hello = new ApiVersionsRequestData().setClientSoftwareName(software).setClientSoftwareVersion("1");
+        client.call(hello, 3, ApiVersionsResponseData.class);
+        return client;
     }
 
     private static ConsumerGroupHeartbeatResponseData heartbeat(

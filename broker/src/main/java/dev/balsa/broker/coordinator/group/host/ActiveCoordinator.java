@@ -40,6 +40,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private final ClassicWaiters classicWaiters = new ClassicWaiters();
     private final ClassicPhases classicPhases;
     private final OfferedIds offeredIds = new OfferedIds();
+    private final RequestOrder order = new RequestOrder();
     private final AbandonedTopics abandoned;
     private final MarkerWaiters markerWaiters = new MarkerWaiters();
 
@@ -101,8 +102,10 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                     return _ -> command.complete(List.of());
                 }
                 command.checkNotFenced();
+                order.check(command);
                 DecisionRound.Result result =
                         round.add(incremental.resolve(offeredIds.resolve(command.request()), round.state()));
+                order.onAccepted(command, round.state());
                 return committed -> respond(command, result, committed);
             }
 
@@ -150,6 +153,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                 changed.add(record.group());
             }
             offeredIds.onApplied(record);
+            order.onApplied(record, runtime.latestState());
             sessions.onApplied(record, state);
             incremental.onApplied(record, state);
             heartbeats.onApplied(record, state);
@@ -217,7 +221,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private void submit(List<? extends GroupRequest> requests) {
         List<CoordinatorRequest> commands = new ArrayList<>();
         for (GroupRequest request : requests) {
-            CoordinatorRequest command = new CoordinatorRequest(request, 0, 0, Request.NO_DEADLINE);
+            CoordinatorRequest command = new CoordinatorRequest(request, -1, 0, 0, Request.NO_DEADLINE);
             var _ = command.reply().whenComplete((_, error) -> {
                 pendingInternal--;
                 // The other internal requests are periodic and need no retry.

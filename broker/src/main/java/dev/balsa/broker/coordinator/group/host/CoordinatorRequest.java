@@ -13,13 +13,18 @@ import org.jspecify.annotations.Nullable;
 /** A consumer group request that awaits its response. */
 final class CoordinatorRequest extends Request<CoordinatorReply> {
     private final GroupRequest request;
+    private final int sequence;
     private final long maxWaitNanos;
     private final TransactionFence.@Nullable Watch watch;
 
-    /** @param maxWaitNanos how long a heartbeat may long-poll for an assignment change */
-    CoordinatorRequest(GroupRequest request, int sizeBytes, long maxWaitNanos, long deadlineNanos) {
+    /**
+     * @param sequence orders the requests of one member; negative if unknown
+     * @param maxWaitNanos how long a heartbeat may long-poll for an assignment change
+     */
+    CoordinatorRequest(GroupRequest request, int sequence, int sizeBytes, long maxWaitNanos, long deadlineNanos) {
         super(sizeBytes, deadlineNanos);
         this.request = request;
+        this.sequence = sequence;
         this.maxWaitNanos = maxWaitNanos;
         this.watch = null;
     }
@@ -28,6 +33,7 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
             GroupRequest.CommitInTransaction request, TransactionFence.Watch watch, int sizeBytes, long deadlineNanos) {
         super(sizeBytes, deadlineNanos);
         this.request = request;
+        this.sequence = -1;
         this.maxWaitNanos = 0;
         this.watch = watch;
     }
@@ -41,6 +47,10 @@ final class CoordinatorRequest extends Request<CoordinatorReply> {
 
     GroupRequest request() {
         return request;
+    }
+
+    int sequence() {
+        return sequence;
     }
 
     long maxWaitNanos() {

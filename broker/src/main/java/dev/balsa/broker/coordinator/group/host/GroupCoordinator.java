@@ -118,8 +118,18 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
      */
     public CompletableFuture<CoordinatorReply> submit(
             GroupRequest request, int sizeBytes, int maxWaitMs, long deadlineNanos) {
-        CoordinatorRequest pending =
-                new CoordinatorRequest(request, sizeBytes, TimeUnit.MILLISECONDS.toNanos(maxWaitMs), deadlineNanos);
+        return submit(request, -1, sizeBytes, maxWaitMs, deadlineNanos);
+    }
+
+    /**
+     * Submits a member's request. A join or leave fails with {@code THROTTLED} if a later request has overtaken it.
+     *
+     * @param sequence grows with each request of the member, modulo 2^31; negative if unknown
+     */
+    public CompletableFuture<CoordinatorReply> submit(
+            GroupRequest request, int sequence, int sizeBytes, int maxWaitMs, long deadlineNanos) {
+        CoordinatorRequest pending = new CoordinatorRequest(
+                request, sequence, sizeBytes, TimeUnit.MILLISECONDS.toNanos(maxWaitMs), deadlineNanos);
         runtime.submit(pending);
         return pending.reply();
     }
