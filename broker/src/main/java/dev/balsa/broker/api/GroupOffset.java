@@ -46,8 +46,7 @@ public record GroupOffset(
             return new GroupOffset(partition, null, null);
         }
         PartitionKey key = new PartitionKey(topic.id(), partition.partition());
-        return new GroupOffset(
-                partition, topic.id(), group == null ? null : group.offsets().get(key));
+        return new GroupOffset(partition, topic.id(), topics.committed(group, key));
     }
     /** Returns a mutable set of the partitions for which the group has offsets. */
     static Set<PartitionKey> committedKeys(Group group) {

@@ -99,6 +99,13 @@ final class CommandEvaluator {
             case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level());
             case ControllerCommand.ChangeSecurity change -> SecurityControl.decide(image, change.request());
             case FenceDirectories fence -> fence(image, fence.directories());
+            case ControllerCommand.CutPartitions cut ->
+                new Decision(
+                        cut.cuts().stream()
+                                .filter(one -> one.isMissingFrom(image))
+                                .map(MetadataRecord.class::cast)
+                                .toList(),
+                        new CommandResult.ClusterChanged());
             case ControllerCommand.ChangeMembership change ->
                 MembershipControl.decide(image, change, initialControllers, live);
             case ControllerCommand.AdvanceMoves advance ->

@@ -3,6 +3,7 @@ package dev.balsa.broker.controller;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
@@ -78,6 +79,13 @@ public sealed interface ControllerCommand {
     record FenceDirectories(List<ReplicaId> directories) implements ControllerCommand {
         public FenceDirectories {
             directories = List.copyOf(directories);
+        }
+    }
+
+    /** Records where a recovery continues partitions. Skips those that are deleted or already have the cut. */
+    record CutPartitions(List<MetadataRecord.PartitionCut> cuts) implements ControllerCommand {
+        public CutPartitions {
+            cuts = List.copyOf(cuts);
         }
     }
 

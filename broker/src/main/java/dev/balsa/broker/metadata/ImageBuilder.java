@@ -93,6 +93,7 @@ public final class ImageBuilder {
             case ReplicasChanged changed -> applyReplicas(changed);
             case FeatureLevelRaised raised -> applyFeatureLevel(raised.level());
             case DirectoriesFenced lost -> applyFence(lost.directories());
+            case MetadataRecord.PartitionCut cut -> applyCut(cut);
             case MetadataRecord.MembershipChanged changed -> membership = changed.membership();
             case MetadataRecord.BrokerUnregistered gone -> applyUnregistration(gone.brokerId());
             case MetadataRecord.ReplicationFactorChanged changed -> applyReplicationFactor(changed);
@@ -224,6 +225,11 @@ public final class ImageBuilder {
         require(!changed.replicas().isEmpty(), changed.group() + " is left without replicas");
         PartitionAssignment before = partitionOf(changed.group());
         change(before, before.partition().withReplicas(changed.replicas()));
+    }
+
+    private void applyCut(MetadataRecord.PartitionCut record) {
+        PartitionAssignment before = partitionOf(record.group());
+        change(before, before.partition().withCut(record.cut()));
     }
 
     private void change(PartitionAssignment before, PartitionImage partition) {

@@ -75,6 +75,20 @@ public sealed interface MetadataRecord {
         }
     }
 
+    /** A recovery is about to continue the partition from a surviving replica. */
+    record PartitionCut(GroupId group, LogCut cut) implements MetadataRecord {
+        /** Whether the partition exists and lacks this cut. */
+        public boolean isMissingFrom(MetadataImage image) {
+            PartitionAssignment assignment = image.partition(group);
+            return assignment != null && !assignment.partition().hasCut(cut);
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.OPERATIONS;
+        }
+    }
+
     /** Replaces the operator's goals. */
     record MembershipChanged(ClusterMembership membership) implements MetadataRecord {
         @Override

@@ -12,7 +12,9 @@ import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.proto.internal.v1.MembershipChanged;
+import dev.balsa.proto.internal.v1.PartitionCut;
 import dev.balsa.proto.internal.v1.PlacedReplica;
+import dev.balsa.proto.internal.v1.StoredLogCut;
 import dev.balsa.proto.internal.v1.TopicConfig;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
@@ -46,6 +48,10 @@ public final class MetadataRecordCodec {
         if (message.getVersion() < 0 || message.getVersion() > VERSION) {
             throw new MetadataFormatException("the metadata log contains a record of version " + message.getVersion()
                     + ", but this broker supports up to " + VERSION + "; run a newer version");
+        }
+        if (message.hasPartitionCut()) {
+            PartitionCut cut = message.getPartitionCut();
+            return new MetadataRecord.PartitionCut(group(cut.getGroupId()), cut(cut.getCut()));
         }
         return switch (message.getTypeCase()) {
             case BROKER_REGISTERED -> broker(message.getBrokerRegistered());
@@ -121,6 +127,10 @@ public final class MetadataRecordCodec {
                         .addAllDirectories(fenced.directories().stream()
                                 .map(MetadataRecordCodec::toMessage)
                                 .toList());
+            case MetadataRecord.PartitionCut cut -> {
+                message.setVersion(3).getFeatureLevelRaisedBuilder().setLevel(cut.featureLevel());
+                message.getPartitionCutBuilder().setGroupId(cut.group().value()).setCut(toMessage(cut.cut()));
+            }
             case MetadataRecord.MembershipChanged changed ->
                 message.setVersion(4).setMembershipChanged(toMessage(changed.membership()));
             case MetadataRecord.BrokerUnregistered gone ->
@@ -186,7 +196,19 @@ public final class MetadataRecordCodec {
         partition.replicas().forEach(replica -> message.addReplicas(toMessage(replica)));
         message.addAllTarget(partition.target()).setDecisions(partition.assignmentEpoch());
         partition.leaving().forEach(replica -> message.addLeaving(toMessage(replica)));
+        partition.cuts().forEach(cut -> message.addCuts(toMessage(cut)));
         return message.build();
+    }
+
+    private static StoredLogCut toMessage(LogCut cut) {
+        return StoredLogCut.newBuilder()
+                .setTerm(cut.term())
+                .setEndOffset(cut.endOffset())
+                .build();
+    }
+
+    private static LogCut cut(StoredLogCut message) {
+        return new LogCut(message.getTerm(), message.getEndOffset());
     }
 
     private static PlacedReplica toMessage(ReplicaId replica) {
@@ -238,7 +260,10 @@ public final class MetadataRecordCodec {
                         replicas(message.getReplicasList()),
                         message.getTargetList(),
                         replicas(message.getLeavingList()),
-                        message.getDecisions()));
+                        message.getDecisions(),
+                        message.getCutsList().stream()
+                                .map(MetadataRecordCodec::cut)
+                                .toList()));
     }
 
     private static List<ReplicaId> replicas(List<PlacedReplica> messages) {

@@ -13,6 +13,7 @@ import java.util.List;
  * @param target broker ids of an ongoing reassignment, otherwise empty
  * @param leaving replicas that a superseded reassignment may have promoted; kept until the leader reports its voters
  * @param assignmentEpoch incremented whenever a reassignment starts or completes
+ * @param cuts the forced recoveries of this partition, at most one per term
  */
 public record PartitionImage(
         int partition,
@@ -20,27 +21,44 @@ public record PartitionImage(
         List<ReplicaId> replicas,
         List<Integer> target,
         List<ReplicaId> leaving,
-        int assignmentEpoch) {
+        int assignmentEpoch,
+        List<LogCut> cuts) {
     public PartitionImage {
         replicas = List.copyOf(replicas);
         target = List.copyOf(target);
         leaving = List.copyOf(leaving);
+        cuts = List.copyOf(cuts);
     }
 
     /** Creates a partition with its initial assignment. */
     public PartitionImage(int partition, GroupId group, List<ReplicaId> replicas) {
-        this(partition, group, replicas, List.of(), List.of(), 0);
+        this(partition, group, replicas, List.of(), List.of(), 0, List.of());
     }
 
     /** @param placed the current, target and leaving replicas before this change */
     PartitionImage withTarget(List<Integer> brokers, List<ReplicaId> placed) {
         List<ReplicaId> others = new ArrayList<>(placed);
         others.removeAll(replicas);
-        return new PartitionImage(partition, group, replicas, brokers, others, assignmentEpoch + 1);
+        return new PartitionImage(partition, group, replicas, brokers, others, assignmentEpoch + 1, cuts);
     }
 
     PartitionImage withReplicas(List<ReplicaId> voters) {
-        return new PartitionImage(partition, group, voters, List.of(), List.of(), assignmentEpoch + 1);
+        return new PartitionImage(partition, group, voters, List.of(), List.of(), assignmentEpoch + 1, cuts);
+    }
+
+    PartitionImage withCut(LogCut cut) {
+        if (hasCut(cut)) {
+            return this;
+        }
+        List<LogCut> all = new ArrayList<>(cuts);
+        all.removeIf(known -> known.term() == cut.term());
+        all.add(cut);
+        return new PartitionImage(partition, group, replicas, target, leaving, assignmentEpoch, all);
+    }
+
+    /** Whether this cut, or one of the same recovery at a lower offset, is recorded. */
+    public boolean hasCut(LogCut cut) {
+        return cuts.stream().anyMatch(known -> known.term() == cut.term() && known.endOffset() <= cut.endOffset());
     }
 
     /** Returns the target brokers during a reassignment, otherwise the current ones, in order of leader preference. */

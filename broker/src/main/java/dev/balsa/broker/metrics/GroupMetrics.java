@@ -103,11 +103,13 @@ public final class GroupMetrics implements MetricSource {
         void add(Group group) {
             group.offsets().forEach((key, committed) -> {
                 TopicImage topic = image.topic(key.topicId());
-                if (topic == null) {
+                if (topic == null || key.partition() >= topic.partitions().size()) {
                     return;
                 }
-                Long lag = find(
-                        new Cursor(group.name(), new PartitionId(topic.name(), key.partition())), committed.offset());
+                long offset = committed
+                        .limitedBy(topic.partitions().get(key.partition()).cuts())
+                        .offset();
+                Long lag = find(new Cursor(group.name(), new PartitionId(topic.name(), key.partition())), offset);
                 if (lag == null) {
                     unknown++;
                 } else {

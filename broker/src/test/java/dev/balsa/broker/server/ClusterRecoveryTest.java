@@ -9,7 +9,6 @@ import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
-import dev.balsa.client.admin.ClusterDescription;
 import dev.balsa.client.admin.NewTopic;
 import dev.balsa.client.admin.OffsetSpec;
 import dev.balsa.client.admin.OffsetTarget;
@@ -24,50 +23,27 @@ import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Recovery from a lost majority, on real brokers in this process. Brokers 1 to 3 are the controllers. */
-class ClusterRecoveryTest {
+class ClusterRecoveryTest extends RecoveryFixture {
     @TempDir
     private Path directory;
 
-    private LocalBrokers brokers;
-    private BalsaAdmin admin;
-
     @BeforeEach
     void startCluster() throws Exception {
-        brokers = new LocalBrokers(directory, 5, 3);
-        admin = new BalsaAdmin(Map.of(
-                "bootstrap.servers",
-                IntStream.of(3, 2, 1, 5, 4)
-                        .mapToObj(id -> "127.0.0.1:" + brokers.clientPort(id))
-                        .collect(Collectors.joining(","))));
+        connect(new LocalBrokers(directory, 5, 3), 3, 2, 1, 5, 4);
         start(1, 2, 3);
         awaitHealthy();
         admin.createTopic(new NewTopic("triple", 1, 3, Map.of()));
         produce(1, "triple", 0, "kept");
         awaitHealthy();
-    }
-
-    @AfterEach
-    void stopCluster() {
-        List<String> fatal = brokers.fatal();
-        admin.close();
-        brokers.close();
-        assertEquals(List.of(), fatal);
     }
 
     @Test
@@ -244,37 +220,12 @@ class ClusterRecoveryTest {
         assertRecords(1, "kept");
     }
 
-    private void start(int... ids) throws Exception {
-        for (int id : ids) {
-            brokers.start(id);
-        }
-    }
-
     private static void copy(Path from, Path to) throws IOException {
         try (Stream<Path> files = Files.walk(from)) {
             for (Path file : files.skip(1).toList()) {
                 Files.copy(file, to.resolve(from.relativize(file)));
             }
         }
-    }
-
-    private void kill(int... ids) {
-        Arrays.stream(ids).forEach(brokers::kill);
-    }
-
-    private void replace(int... ids) throws Exception {
-        for (int id : ids) {
-            brokers.replaceDisk(id);
-            brokers.start(id);
-        }
-    }
-
-    private void recover(Integer... lost) {
-        await().until(() -> admin.maintenance().advanceRecovery(List.of(lost)), RecoveryPlan::complete);
-    }
-
-    private void awaitHealthy() {
-        await().until(admin::describeCluster, ClusterDescription::isHealthy);
     }
 
     private List<String> incarnations() {
@@ -315,9 +266,5 @@ class ClusterRecoveryTest {
                 .filter(one -> one.partition().topic().equals(topic))
                 .findFirst()
                 .orElseThrow();
-    }
-
-    private static ConditionFactory await() {
-        return Awaitility.await().atMost(Duration.ofSeconds(60));
     }
 }

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.client.TopicPartition;
-import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.MoveOptions;
 import dev.balsa.client.admin.NewTopic;
 import dev.balsa.client.admin.OffsetSpec;
+import dev.balsa.client.admin.OffsetTarget;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.PartitionWrite;
 import dev.balsa.proto.v1.ProduceRequest;
@@ -24,10 +24,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,37 +32,22 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A forced recovery keeps a log that is older than other surviving state. Brokers 1 to 3 are the controllers. */
 @Tag("long")
-class RecoveryAfterRollbackTest {
+class RecoveryAfterRollbackTest extends RecoveryFixture {
     private static final TopicPartition PARTITION = new TopicPartition("t", 0);
+    private static final TopicPartition GROUPS = new TopicPartition("__groups", 0);
 
     @TempDir
     private Path directory;
 
-    private LocalBrokers brokers;
-    private BalsaAdmin admin;
-
     @BeforeEach
     void startCluster() throws Exception {
-        brokers = new LocalBrokers(directory, 4, 3)
+        LocalBrokers cluster = new LocalBrokers(directory, 4, 3)
                 .option("log.retention.check.interval.ms", "200")
+                .option("offsets.topic.num.partitions", "1")
                 .option("transaction.state.log.num.partitions", "1");
-        admin = new BalsaAdmin(Map.of(
-                "bootstrap.servers",
-                IntStream.rangeClosed(1, 4)
-                        .mapToObj(id -> "127.0.0.1:" + brokers.clientPort(id))
-                        .collect(Collectors.joining(","))));
-        for (int id = 1; id <= 3; id++) {
-            brokers.start(id);
-        }
+        connect(cluster, 1, 2, 3, 4);
+        start(1, 2, 3);
         BrokerCalls.awaitReady(brokers);
-    }
-
-    @AfterEach
-    void stopCluster() {
-        List<String> fatal = brokers.fatal();
-        admin.close();
-        brokers.close();
-        assertEquals(List.of(), fatal);
     }
 
     @Test
@@ -80,13 +62,45 @@ class RecoveryAfterRollbackTest {
         for (String value : List.of("a", "b", "c")) {
             commit(client, value);
         }
-        brokers.kill(2);
-        brokers.kill(3);
+        kill(2, 3);
         brokers.start(1);
         recover(2, 3);
 
         commit(client, "d");
         assertEquals(List.of("a", "b", "c", "d"), client.readCommitted(target("t", 0)));
+    }
+
+    @Test
+    void groupResumesWhereThePartitionWasCutAlthoughItIsRefilled() throws Exception {
+        admin.createTopic(new NewTopic("t", 1, 3));
+        put(1, "key", "kept");
+        commitEnd("early");
+        awaitHealthy();
+        // Broker 1 keeps its replica of the partition, and falls behind. Only broker 4 sees the later commit.
+        start(4);
+        BrokerCalls.awaitReady(brokers);
+        admin.reassignPartition(GROUPS, List.of(4));
+        eventually(() ->
+                admin.describeTopic(GROUPS.topic()).partitions().getFirst().replicas().equals(List.of(4)));
+        awaitHealthy();
+        kill(1);
+        put(2, "key", "lost");
+        put(2, "key", "lost too");
+        commitEnd("late");
+        assertEquals(Map.of(PARTITION, 3L), admin.groups().committed("late"));
+        kill(2, 3);
+        start(1);
+        recover(2, 3);
+
+        for (String value : List.of("a", "b", "c")) {
+            put(1, "key", value);
+        }
+        assertEquals(Map.of(PARTITION, 1L), admin.groups().committed("late"));
+        commitEnd("early");
+        brokers.stop(4);
+        start(4);
+        assertEquals(Map.of(PARTITION, 1L), admin.groups().committed("late"));
+        assertEquals(Map.of(PARTITION, 4L), admin.groups().committed("early"));
     }
 
     @Test
@@ -138,10 +152,7 @@ class RecoveryAfterRollbackTest {
         put(3, "c", "later");
         List<String> values = new TransactionCalls(brokers, 3).readCommitted(target("t", 0));
         assertTrue(values.contains("new") && values.getLast().equals("later"), values::toString);
-        for (int id = 1; id <= 2; id++) {
-            brokers.replaceDisk(id);
-            brokers.start(id);
-        }
+        replace(1, 2);
         awaitHealthy();
         brokers.kill(3);
         assertEquals(values, viaFirst.readCommitted(target("t", 0)));
@@ -152,6 +163,10 @@ class RecoveryAfterRollbackTest {
         admin.reassignPartition(PARTITION, List.of(brokerId));
         eventually(() ->
                 admin.describeTopic("t").partitions().getFirst().replicas().equals(List.of(brokerId)));
+    }
+
+    private void commitEnd(String group) {
+        admin.groups().resetOffsets(group, List.of("t"), List.of(), new OffsetTarget.Latest(), false);
     }
 
     private static void commit(TransactionCalls client, String value) {
@@ -190,13 +205,5 @@ class RecoveryAfterRollbackTest {
 
     private Path partitionDirectory(int id) {
         return brokers.directory(id).resolve("topics/t-0");
-    }
-
-    private void recover(Integer... lost) {
-        eventually(() -> admin.maintenance().advanceRecovery(List.of(lost)).complete());
-    }
-
-    private void awaitHealthy() {
-        eventually(() -> admin.describeCluster().isHealthy());
     }
 }

@@ -5,6 +5,8 @@ import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCut;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -22,8 +24,8 @@ import java.util.function.Supplier;
 
 /**
  * Coordinates a recovery. Each call inspects all brokers and takes the first step that is still missing: fence the lost directories on
- * every broker, restore the controller quorum, record the fence in the metadata log, restore the partitions. It keeps no state, so any
- * broker can continue after a crash. Thread-safe and non-blocking.
+ * every broker, restore the controller quorum, record the fence in the metadata log, record where the partitions
+ * continue, restore them. It keeps no state, so any broker can continue after a crash. Thread-safe and non-blocking.
  */
 public final class ClusterRecovery {
     private static final long COMMAND_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -62,6 +64,7 @@ public final class ClusterRecovery {
     public CompletableFuture<RecoveryOutcome> recover(boolean execute, Set<Integer> declaredLost) {
         SortedSet<Integer> ids = new TreeSet<>(brokerIds.get());
         ids.add(self.brokerId());
+        MetadataImage earlier = metadata.image();
         var inspections = ids.stream().map(peers::inspect).toList();
         return all(inspections).thenCompose(_ -> {
             try {
@@ -69,6 +72,7 @@ public final class ClusterRecovery {
                         inspections.stream()
                                 .flatMap(inspection -> inspection.resultNow().stream())
                                 .toList(),
+                        earlier,
                         execute,
                         declaredLost);
             } catch (FailureException e) {
@@ -77,8 +81,10 @@ public final class ClusterRecovery {
         });
     }
 
+    /** @param earlier this broker's metadata before the inspections */
     private CompletableFuture<RecoveryOutcome> recover(
-            List<BrokerInspection> inspections, boolean execute, Set<Integer> declaredLost) throws FailureException {
+            List<BrokerInspection> inspections, MetadataImage earlier, boolean execute, Set<Integer> declaredLost)
+            throws FailureException {
         // Read before the image: an active controller has applied every earlier entry, so the plan misses no partition.
         boolean isController = controller.leadingTerm() != 0;
         RecoveryPlanner planner = new RecoveryPlanner(metadata.image(), inspections);
@@ -97,7 +103,7 @@ public final class ClusterRecovery {
             if (!groups.isEmpty()) {
                 checkDeclaration(planner, declaredLost);
             }
-            calls = nextStep(planner, groups, isController);
+            calls = nextStep(planner, groups, earlier, isController);
             complete &= calls.isEmpty() && isController && !planner.isElectionPending();
         }
         RecoveryOutcome progress = new RecoveryOutcome.Progress(complete, groups, planner.unreachableBrokers());
@@ -122,7 +128,7 @@ public final class ClusterRecovery {
     }
 
     private List<? extends CompletableFuture<?>> nextStep(
-            RecoveryPlanner planner, List<LostGroup> groups, boolean isController) {
+            RecoveryPlanner planner, List<LostGroup> groups, MetadataImage earlier, boolean isController) {
         if (groups.stream().anyMatch(group -> group.step() instanceof RecoveryStep.Blocked)) {
             return List.of();
         }
@@ -146,7 +152,13 @@ public final class ClusterRecovery {
         if (!metadata.image().fenced().containsAll(lost)) {
             return List.of(submit(new ControllerCommand.FenceDirectories(List.copyOf(lost))));
         }
-        return restore(groups.subList(0, Math.min(groups.size(), MAX_GROUPS_PER_STEP)));
+        List<LostGroup> batch = groups.subList(0, Math.min(groups.size(), MAX_GROUPS_PER_STEP));
+        // New records must not reuse an offset before every group coordinator knows that it was lost.
+        List<PartitionCut> cuts = planner.cuts(batch);
+        if (cuts.stream().anyMatch(cut -> cut.isMissingFrom(earlier))) {
+            return List.of(submit(new ControllerCommand.CutPartitions(cuts)));
+        }
+        return cuts.isEmpty() || planner.haveCoordinatorsApplied(earlier.version()) ? restore(batch) : List.of();
     }
 
     private List<CompletableFuture<?>> restore(List<LostGroup> groups) {

@@ -58,8 +58,8 @@ public final class LocalRecovery {
         // In this order, so that the reported logs are no older than the reported fence.
         return fenced().thenCompose(fenced -> host.inspect()
                 .thenCompose(this::survivors)
-                .thenApply(
-                        survivors -> new BrokerInspection(self, metadata.image().version(), fenced, survivors)));
+                .thenApply(survivors ->
+                        new BrokerInspection(self, metadata.image().version(), true, fenced, survivors)));
     }
 
     /** Completes once the directories are durably fenced. Fails if this broker is not the recipient. */

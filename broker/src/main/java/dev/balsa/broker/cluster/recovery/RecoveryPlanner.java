@@ -1,10 +1,15 @@
 package dev.balsa.broker.cluster.recovery;
 
 import dev.balsa.broker.controller.MetadataGroup;
+import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.LogCut;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCut;
+import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.EntryId;
@@ -107,6 +112,41 @@ final class RecoveryPlanner {
         return lost;
     }
 
+    /** Where the groups that are ready to be forced will continue. Internal topics have no committed offsets. */
+    List<PartitionCut> cuts(List<LostGroup> groups) {
+        if (!live.values().stream().allMatch(BrokerInspection::appliesCuts)) {
+            // Commits through a broker that has skipped a cut would look older than the cut, and be moved back to it.
+            return List.of();
+        }
+        List<PartitionCut> cuts = new ArrayList<>();
+        for (LostGroup group : groups) {
+            if (group.step() instanceof RecoveryStep.Force force
+                    && !TopicName.isInternal(group.partition().topic())) {
+                Survivor source = group.source();
+                long endOffset = source == null ? 0 : source.recoverableOffset();
+                cuts.add(new PartitionCut(force.group(), new LogCut(Math.addExact(baseTerm(), TERM_GAP), endOffset)));
+            }
+        }
+        return cuts;
+    }
+
+    /** Whether every broker that could coordinate a consumer group has applied the metadata log up to this index. */
+    boolean haveCoordinatorsApplied(long metadataVersion) {
+        return live.values().stream()
+                .filter(broker -> broker.replicas().stream().anyMatch(this::isGroupCoordinator))
+                .allMatch(broker -> broker.metadataVersion() >= metadataVersion);
+    }
+
+    private boolean isGroupCoordinator(Survivor replica) {
+        PartitionAssignment assignment = image.partition(replica.group());
+        return assignment != null && assignment.topic().equals(GroupTopic.NAME);
+    }
+
+    /** A partition without survivors has forgotten its term, but each recovery fences more directories. */
+    private int baseTerm() {
+        return Math.multiplyExact(fenced.size(), TERM_GAP);
+    }
+
     private Optional<LostGroup> planFromSurvivor(PartitionId name, List<Survivor> replicas) {
         List<Integer> lostVoters = lostBrokers(
                 replicas.stream().flatMap(replica -> replica.voters().stream()).toList());
@@ -184,9 +224,7 @@ final class RecoveryPlanner {
     }
 
     private RecoveryStep force(Survivor source, List<Survivor> replicas) {
-        // A partition without survivors has forgotten its term, but every recovery fences more directories than the one
-        // before.
-        int term = Math.multiplyExact(fenced.size(), TERM_GAP);
+        int term = baseTerm();
         for (Survivor replica : replicas) {
             ReplicaId leader = replica.leader();
             if (leader != null) {

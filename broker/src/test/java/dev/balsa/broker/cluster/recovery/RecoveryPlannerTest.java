@@ -1,19 +1,28 @@
 package dev.balsa.broker.cluster.recovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.coordinator.group.GroupTopic;
+import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.LogTail;
 import dev.balsa.raft.log.EntryId;
 import java.util.Arrays;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class RecoveryPlannerTest {
+    private static final GroupId PARTITION = new GroupId(MetadataImage.EMPTY.nextGroupId());
     private static final List<ReplicaId> FIVE = ids(1, 2, 3, 4, 5);
 
     private static ReplicaId id(int broker) {
@@ -25,56 +34,62 @@ class RecoveryPlannerTest {
     }
 
     private static Survivor replica(int broker, List<ReplicaId> voters, long commitIndex, EntryId... termEnds) {
+        return survivor(broker, null, false, voters, new LogTail(commitIndex, List.of(termEnds)), 0, 0);
+    }
+
+    private static Survivor copying(int broker, long lastIndex, long stateIndex, long compactedOffset) {
+        return survivor(broker, null, false, FIVE, committed(lastIndex), stateIndex, compactedOffset);
+    }
+
+    private static LogTail committed(long lastIndex) {
+        return new LogTail(lastIndex, List.of(new EntryId(lastIndex, 1)));
+    }
+
+    /** Each entry holds one record. */
+    private static Survivor survivor(
+            int broker,
+            @Nullable ReplicaId leader,
+            boolean halted,
+            List<ReplicaId> voters,
+            LogTail tail,
+            long stateIndex,
+            long compactedOffset) {
+        long endOffset = tail.last().index();
         return new Survivor(
                 GroupId.METADATA,
                 id(broker),
                 9,
-                null,
+                leader,
                 false,
-                false,
+                halted,
                 voters,
-                new LogTail(commitIndex, List.of(termEnds)),
-                0,
-                0,
-                0);
+                tail,
+                endOffset,
+                stateIndex,
+                compactedOffset);
+    }
+
+    private static <S extends RecoveryStep> S step(Class<S> expected, Survivor... replicas) {
+        return assertInstanceOf(expected, plan(replicas).getFirst().step());
     }
 
     private static List<LostGroup> plan(Survivor... replicas) {
         return new RecoveryPlanner(
                         MetadataImage.EMPTY,
                         Arrays.stream(replicas)
-                                .map(replica -> new BrokerInspection(replica.id(), 0, List.of(), List.of(replica)))
+                                .map(replica ->
+                                        new BrokerInspection(replica.id(), 0, true, List.of(), List.of(replica)))
                                 .toList())
                 .lostGroups();
     }
 
     private static ReplicaId source(Survivor... replicas) {
-        return assertInstanceOf(
-                        RecoveryStep.Force.class, plan(replicas).getFirst().step())
-                .replica();
-    }
-
-    private static Survivor copying(int broker, long lastIndex, long stateIndex, long compactedOffset) {
-        LogTail tail = new LogTail(lastIndex, List.of(new EntryId(lastIndex, 1)));
-        return new Survivor(
-                GroupId.METADATA,
-                id(broker),
-                9,
-                null,
-                false,
-                false,
-                FIVE,
-                tail,
-                lastIndex,
-                stateIndex,
-                compactedOffset);
+        return step(RecoveryStep.Force.class, replicas).replica();
     }
 
     @Test
     void stateOfEverySurvivorIsTruncatedToTheLogOfTheSource() {
-        var step = assertInstanceOf(
-                RecoveryStep.TruncateState.class,
-                plan(copying(1, 20, 20, 0), copying(2, 10, 50, 0)).getFirst().step());
+        var step = step(RecoveryStep.TruncateState.class, copying(1, 20, 20, 0), copying(2, 10, 50, 0));
         assertEquals(id(2), step.replica());
         assertEquals(20, step.lastIndex());
         assertEquals(id(1), source(copying(1, 20, 20, 0), copying(2, 10, 20, 15)));
@@ -82,9 +97,7 @@ class RecoveryPlannerTest {
 
     @Test
     void compactedPrefixSupersedesShorterLogs() {
-        var step = assertInstanceOf(
-                RecoveryStep.Force.class,
-                plan(copying(1, 20, 20, 0), copying(2, 10, 50, 30)).getFirst().step());
+        var step = step(RecoveryStep.Force.class, copying(1, 20, 20, 0), copying(2, 10, 50, 30));
         assertEquals(id(2), step.replica());
         assertEquals(21, step.restartIndex());
     }
@@ -133,10 +146,45 @@ class RecoveryPlannerTest {
 
     @Test
     void reachableLeaderOrHaltedReplicaBlocksRecovery() {
-        LogTail tail = new LogTail(4, List.of(new EntryId(4, 1)));
-        Survivor following = new Survivor(GroupId.METADATA, id(1), 1, id(3), false, false, FIVE, tail, 0, 0, 0);
-        Survivor halted = new Survivor(GroupId.METADATA, id(1), 1, null, false, true, FIVE, tail, 0, 0, 0);
-        assertInstanceOf(RecoveryStep.Blocked.class, plan(following).getFirst().step());
-        assertInstanceOf(RecoveryStep.Blocked.class, plan(halted).getFirst().step());
+        step(RecoveryStep.Blocked.class, survivor(1, id(3), false, FIVE, committed(4), 0, 0));
+        step(RecoveryStep.Blocked.class, survivor(1, null, true, FIVE, committed(4), 0, 0));
+    }
+
+    @Test
+    void cutIsRecordedOnlyIfEverySurvivorAppliesIt() {
+        assertEquals(
+                List.of(4L),
+                cuts(true).stream().map(record -> record.cut().endOffset()).toList());
+        assertEquals(List.of(), cuts(false));
+    }
+
+    private static List<MetadataRecord.PartitionCut> cuts(boolean otherAppliesCuts) {
+        var survivor = new Survivor(PARTITION, id(1), 1, null, false, false, FIVE, committed(4), 4, 0, 0);
+        var planner = new RecoveryPlanner(
+                imageWithTopic("t"),
+                List.of(
+                        new BrokerInspection(id(1), 0, true, List.of(), List.of(survivor)),
+                        new BrokerInspection(id(2), 0, otherAppliesCuts, List.of(), List.of())));
+        return planner.cuts(planner.lostGroups());
+    }
+
+    private static MetadataImage imageWithTopic(String name) {
+        UUID topicId = new UUID(1, 1);
+        return new ImageBuilder(MetadataImage.EMPTY)
+                .apply(new MetadataRecord.TopicCreated(name, topicId, 1, new TreeMap<>()))
+                .apply(new MetadataRecord.PartitionCreated(topicId, new PartitionImage(0, PARTITION, ids(1))))
+                .image();
+    }
+
+    @Test
+    void recoveryWaitsForTheMetadataOfGroupCoordinatorsOnly() {
+        var coordinator = new Survivor(PARTITION, id(1), 1, id(1), true, false, ids(1), committed(1), 0, 0, 0);
+        var planner = new RecoveryPlanner(
+                imageWithTopic(GroupTopic.NAME),
+                List.of(
+                        new BrokerInspection(id(1), 7, true, List.of(), List.of(coordinator)),
+                        new BrokerInspection(id(2), 0, true, List.of(), List.of())));
+        assertTrue(planner.haveCoordinatorsApplied(7));
+        assertFalse(planner.haveCoordinatorsApplied(8));
     }
 }

@@ -198,6 +198,7 @@ final class GroupValueCodec {
                 .setCommittedAtMs(offset.committedAtMs())
                 .setWriterEpoch(offset.writerEpoch())
                 .setSequence(offset.sequence())
+                .setRecoveryTerm(offset.recoveryTerm())
                 .build();
     }
 
@@ -212,6 +213,7 @@ final class GroupValueCodec {
                 message.getMetadata(),
                 message.getCommittedAtMs(),
                 message.getWriterEpoch(),
-                message.getSequence());
+                message.getSequence(),
+                message.getRecoveryTerm());
     }
 }

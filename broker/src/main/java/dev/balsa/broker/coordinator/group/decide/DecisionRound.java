@@ -121,7 +121,7 @@ public final class DecisionRound {
             case GroupRequest.Commit commit -> OffsetDecider.commit(state, commit, catalog);
             case GroupRequest.CommitInTransaction commit -> TransactionDecider.commit(state, commit, catalog);
             case GroupRequest.EndTransaction end -> TransactionDecider.end(state, end);
-            case GroupRequest.SetOffsets set -> OffsetDecider.set(state, set);
+            case GroupRequest.SetOffsets set -> OffsetDecider.set(state, set, catalog);
             case GroupRequest.RemoveOffsets remove -> OffsetDecider.remove(state, remove, catalog);
             case GroupRequest.RemoveGroup remove -> OffsetDecider.removeGroup(state, remove);
             case GroupRequest.CheckTopics check -> checkTopics(check.group());

@@ -47,8 +47,9 @@ final class OffsetDecider {
                 if (offset.isRemoval()) {
                     removed.add(partition);
                 } else if (!isSuperseded(group, member, commit, partition)) {
-                    checkExpected(group, partition, offset, isPending(state, commit.group(), partition));
-                    accepted.put(partition, accepted(offset, member, commit));
+                    checkExpected(
+                            catalog.committed(group, partition), offset, isPending(state, commit.group(), partition));
+                    accepted.put(partition, accepted(offset, member, commit).committedAfter(catalog.cuts(partition)));
                 }
                 failures.add(null);
             } catch (FailureException e) {
@@ -164,8 +165,7 @@ final class OffsetDecider {
     }
 
     /** @param isUnstable whether another transaction has a pending offset for the partition */
-    static void checkExpected(
-            @Nullable Group group, PartitionKey partition, GroupRequest.Commit.Offset offset, boolean isUnstable)
+    static void checkExpected(@Nullable CommittedOffset present, GroupRequest.Commit.Offset offset, boolean isUnstable)
             throws FailureException {
         if (offset.expected().isEmpty()) {
             return;
@@ -177,7 +177,6 @@ final class OffsetDecider {
         if (isUnstable) {
             throw GroupErrors.unstable().toException();
         }
-        CommittedOffset present = group == null ? null : group.offsets().get(partition);
         long actual = present == null ? GroupRequest.Commit.Offset.NONE : present.offset();
         if (actual != expected) {
             throw GroupErrors.failure(
@@ -213,7 +212,7 @@ final class OffsetDecider {
                 member == null ? 0 : commit.sequence());
     }
 
-    static Decision set(GroupsState state, GroupRequest.SetOffsets set) throws FailureException {
+    static Decision set(GroupsState state, GroupRequest.SetOffsets set, TopicCatalog catalog) throws FailureException {
         GroupName.check(set.group());
         Group group = state.group(set.group());
         if (group != null && !group.members().isEmpty()) {
@@ -222,9 +221,9 @@ final class OffsetDecider {
         if (set.offsets().keySet().stream().anyMatch(partition -> isPending(state, set.group(), partition))) {
             throw GroupErrors.unstable().toException();
         }
-        return set.offsets().isEmpty()
-                ? Decision.NO_OP
-                : Decision.of(List.of(new OffsetsCommitted(set.group(), set.offsets())));
+        SortedMap<PartitionKey, CommittedOffset> offsets = new TreeMap<>(set.offsets());
+        offsets.replaceAll((partition, offset) -> offset.committedAfter(catalog.cuts(partition)));
+        return offsets.isEmpty() ? Decision.NO_OP : Decision.of(List.of(new OffsetsCommitted(set.group(), offsets)));
     }
 
     static Decision remove(GroupsState state, GroupRequest.RemoveOffsets remove, TopicCatalog catalog)
@@ -275,7 +274,9 @@ final class OffsetDecider {
     static List<GroupRecord> removeForDeletedTopics(Group group, TopicCatalog catalog) {
         SortedSet<PartitionKey> deleted = new TreeSet<>();
         for (Map.Entry<PartitionKey, CommittedOffset> entry : group.offsets().entrySet()) {
-            if (catalog.byId(entry.getKey().topicId()) == null) {
+            TopicCatalog.Topic topic = catalog.byId(entry.getKey().topicId());
+            // A recovery of the metadata log can undo the addition of partitions.
+            if (topic == null || entry.getKey().partition() >= topic.partitions()) {
                 deleted.add(entry.getKey());
             }
         }

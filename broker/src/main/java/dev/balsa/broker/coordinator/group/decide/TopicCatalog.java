@@ -1,8 +1,13 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.coordinator.group.state.CommittedOffset;
+import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
+import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.metadata.LogCut;
 import java.util.Collection;
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +26,15 @@ public interface TopicCatalog {
 
     /** Ordered by name. */
     Collection<Topic> all();
+
+    /** Returns the forced recoveries of a partition; empty if it does not exist. */
+    List<LogCut> cuts(PartitionKey partition);
+
+    /** Returns the offset at which the group resumes, or null if it has none. */
+    default @Nullable CommittedOffset committed(@Nullable Group group, PartitionKey partition) {
+        CommittedOffset stored = group == null ? null : group.offsets().get(partition);
+        return stored == null ? null : stored.limitedBy(cuts(partition));
+    }
 
     /** Whether the ACLs let the subscriber describe the topic. */
     default boolean isVisible(Topic topic, Subscription.Viewer viewer) {

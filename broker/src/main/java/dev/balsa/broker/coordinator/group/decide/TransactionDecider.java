@@ -31,15 +31,15 @@ final class TransactionDecider {
                 PartitionKey partition = OffsetDecider.resolve(offset, catalog);
                 OffsetDecider.checkOwner(member, commit, partition);
                 int others = state.pending().countOthers(commit.group(), partition, request.transaction());
-                OffsetDecider.checkExpected(state.group(commit.group()), partition, offset, others > 0);
+                OffsetDecider.checkExpected(
+                        catalog.committed(state.group(commit.group()), partition), offset, others > 0);
                 if (others >= MAX_PENDING_PER_PARTITION) {
                     throw GroupErrors.unstable().toException();
                 }
                 if (!isSuperseded(state.pending().of(commit.group(), partition), request)) {
-                    accepted.put(
-                            partition,
-                            new CommittedOffset(
-                                    offset.offset(), offset.leaderEpoch(), offset.metadata(), 0, 0, commit.sequence()));
+                    var pending = new CommittedOffset(
+                            offset.offset(), offset.leaderEpoch(), offset.metadata(), 0, 0, commit.sequence());
+                    accepted.put(partition, pending.committedAfter(catalog.cuts(partition)));
                 }
             } catch (FailureException e) {
                 throw named(offset, e.failure()).toException();

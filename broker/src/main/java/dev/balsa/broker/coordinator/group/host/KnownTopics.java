@@ -4,10 +4,13 @@ import dev.balsa.broker.access.AclOperation;
 import dev.balsa.broker.access.Resource;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
+import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.metadata.LogCut;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataListener;
+import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import java.util.Collection;
@@ -57,12 +60,18 @@ public final class KnownTopics implements MetadataListener {
         if (delta.created().isEmpty()
                 && delta.image().fenced().equals(current.catalog().image().fenced())
                 && delta.deleted().isEmpty()
+                && delta.replicaChanges().stream().noneMatch(change -> isCut(change.assignment()))
                 && delta.image().security().isSameAs(current.catalog().image().security())) {
             current = new VersionedCatalog(version, current.catalog());
         } else {
             current = new VersionedCatalog(version, new Catalog(delta.image()));
             listeners.forEach(Runnable::run);
         }
+    }
+
+    private boolean isCut(PartitionAssignment changed) {
+        var key = new PartitionKey(changed.topicId(), changed.partition().partition());
+        return !changed.partition().cuts().equals(current.catalog().cuts(key));
     }
 
     private static MetadataVersion versionOf(MetadataImage image) {
@@ -93,6 +102,14 @@ public final class KnownTopics implements MetadataListener {
                     .filter(topic -> !TopicName.isInternal(topic.name()))
                     .map(Catalog::topic)
                     .toList();
+        }
+
+        @Override
+        public List<LogCut> cuts(PartitionKey partition) {
+            TopicImage topic = image.topic(partition.topicId());
+            return topic == null || partition.partition() < 0 || partition.partition() >= topic.partitions().size()
+                    ? List.of()
+                    : topic.partitions().get(partition.partition()).cuts();
         }
 
         @Override

@@ -1,5 +1,8 @@
 package dev.balsa.broker.coordinator.group.state;
 
+import dev.balsa.broker.metadata.LogCut;
+import java.util.List;
+
 /**
  * A group's committed position in one partition.
  *
@@ -8,8 +11,42 @@ package dev.balsa.broker.coordinator.group.state;
  * @param committedAtMs the log entry's timestamp
  * @param writerEpoch the committing member's join epoch, or 0 for a non-member
  * @param sequence the member's commit sequence number, or 0
+ * @param recoveryTerm the term of the partition's latest {@link LogCut} at the time of the commit, or 0
  */
 public record CommittedOffset(
-        long offset, int leaderEpoch, String metadata, long committedAtMs, long writerEpoch, long sequence) {
+        long offset,
+        int leaderEpoch,
+        String metadata,
+        long committedAtMs,
+        long writerEpoch,
+        long sequence,
+        int recoveryTerm) {
     public static final int NO_EPOCH = -1;
+
+    /** An offset that predates every recovery of its partition. */
+    public CommittedOffset(
+            long offset, int leaderEpoch, String metadata, long committedAtMs, long writerEpoch, long sequence) {
+        this(offset, leaderEpoch, metadata, committedAtMs, writerEpoch, sequence, 0);
+    }
+
+    /** Returns this offset as committed after the given recoveries of its partition. */
+    public CommittedOffset committedAfter(List<LogCut> cuts) {
+        int term = cuts.stream().mapToInt(LogCut::term).max().orElse(0);
+        return new CommittedOffset(offset, leaderEpoch, metadata, committedAtMs, writerEpoch, sequence, term);
+    }
+
+    /** Returns where the group resumes: not beyond the point at which a later recovery has cut the partition. */
+    public CommittedOffset limitedBy(List<LogCut> cuts) {
+        // A consumer that ran during a recovery can commit a lost record afterwards.
+        int term = leaderEpoch > 0 ? Math.min(leaderEpoch, recoveryTerm) : recoveryTerm;
+        long limit = offset;
+        for (LogCut cut : cuts) {
+            if (cut.term() > term) {
+                limit = Math.min(limit, cut.endOffset());
+            }
+        }
+        return limit == offset
+                ? this
+                : new CommittedOffset(limit, NO_EPOCH, metadata, committedAtMs, writerEpoch, sequence, recoveryTerm);
+    }
 }

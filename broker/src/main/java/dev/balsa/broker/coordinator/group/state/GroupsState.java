@@ -204,7 +204,8 @@ public record GroupsState(
                             offset.metadata(),
                             lastTimeMs,
                             offset.writerEpoch(),
-                            offset.sequence()));
+                            offset.sequence(),
+                            offset.recoveryTerm()));
         }
         return group.withOffsets(offsets);
     }

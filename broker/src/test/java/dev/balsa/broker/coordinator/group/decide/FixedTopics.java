@@ -1,7 +1,11 @@
 package dev.balsa.broker.coordinator.group.decide;
 
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
+import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.metadata.LogCut;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -10,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** A mutable topic catalog for tests. */
 final class FixedTopics implements TopicCatalog {
     private final SortedMap<String, Topic> topics = new TreeMap<>();
+    private final List<LogCut> cuts = new ArrayList<>();
     private long version = 1;
     private long lastId;
 
@@ -23,6 +28,17 @@ final class FixedTopics implements TopicCatalog {
     void remove(String name) {
         topics.remove(name);
         version++;
+    }
+
+    /** Recovers every partition. */
+    void cut(int term, long endOffset) {
+        cuts.add(new LogCut(term, endOffset));
+        version++;
+    }
+
+    @Override
+    public List<LogCut> cuts(PartitionKey partition) {
+        return cuts;
     }
 
     UUID id(String name) {
