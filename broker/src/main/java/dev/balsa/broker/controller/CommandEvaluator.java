@@ -146,6 +146,13 @@ final class CommandEvaluator {
             return new Decision(growth, new CommandResult.BrokerRegistered());
         }
         if (known != null && !known.incarnation().equals(requested.incarnation()) && live.isAlive(requested.id())) {
+            // A rejected broker eventually exits, which the assumption of a new controller must not cause.
+            if (live.isInGracePeriod()) {
+                throw failure(
+                        ErrorReason.NO_LEADER,
+                        "the new controller does not know yet whether broker " + requested.id()
+                                + " still runs with its previous data directory; retry");
+            }
             throw failure(
                     ErrorReason.INVALID_CONFIG,
                     "broker id " + requested.id() + " is in use by a broker at " + known.peerEndpoint()

@@ -1,6 +1,7 @@
 package dev.balsa.broker.controller;
 
 import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -40,6 +41,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -278,6 +280,25 @@ class CommandEvaluatorTest {
         alive.remove(1);
         register(broker(1, 99));
         assertEquals(new UUID(1, 99), requireNonNull(image.broker(1)).incarnation());
+    }
+
+    @Test
+    void newControllerRejectsANewIncarnationOnlyIfTheOldOneSendsHeartbeats() {
+        AtomicLong nanos = new AtomicLong();
+        BrokerLiveness liveness = new BrokerLiveness(nanos::get, 100, BrokerCapacity.UNLIMITED);
+        liveness.onBecomeLeader();
+        var elected = new CommandEvaluator(ControllerSettings.DEFAULT, liveness, this::nextId, List.of(1, 2, 3));
+        Executable replace = () -> elected.evaluate(image, new RegisterBroker(broker(1, 99)));
+        assertEquals(
+                ErrorReason.NO_LEADER,
+                assertThrows(FailureException.class, replace).failure().reason());
+
+        nanos.set(100);
+        assertDoesNotThrow(replace);
+        liveness.onHeartbeat(1);
+        assertEquals(
+                ErrorReason.INVALID_CONFIG,
+                assertThrows(FailureException.class, replace).failure().reason());
     }
 
     @Test
