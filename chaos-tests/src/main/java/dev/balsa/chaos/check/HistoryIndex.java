@@ -36,6 +36,7 @@ final class HistoryIndex {
     private final Elections elections = new Elections();
     private final DataLossFaults dataLossFaults = new DataLossFaults();
     private final UnwitnessedRollbacks rollbacks = new UnwitnessedRollbacks();
+    private final ForcedRecoveries recoveries = new ForcedRecoveries();
     private final Operations operations = new Operations();
     private final Map<Integer, Long> firstLineOfProcess = new HashMap<>();
     private final WorkloadProgress loads = new WorkloadProgress();
@@ -139,6 +140,7 @@ final class HistoryIndex {
         }
         lastAcknowledgedLine = line.number();
         log(send.partition()).acknowledged();
+        recoveries.acknowledged(send.partition(), sent);
         for (int i = 0; i < send.values().length; i++) {
             records.acknowledged(records.ofValue(send.values()[i]), line.number(), sent, i);
         }
@@ -178,6 +180,7 @@ final class HistoryIndex {
     private void fault(HistoryLine line, HistoryEvent.Fault fault) {
         dataLossFaults.add(line.number(), fault);
         rollbacks.add(line.number(), fault);
+        recoveries.add(line.number(), fault);
         if (fault.phase() == FaultPhase.BEGIN) {
             faultCount++;
             injectedFaults.add(fault.id());
@@ -247,6 +250,10 @@ final class HistoryIndex {
 
     UnwitnessedRollbacks rollbacks() {
         return rollbacks;
+    }
+
+    ForcedRecoveries recoveries() {
+        return recoveries;
     }
 
     DataLossFaults dataLossFaults() {

@@ -76,7 +76,8 @@ final class TornTransaction implements Checker {
         expected.forEach((partition, floor) -> {
             findings.countCheck();
             long offset = read.offsets().getOrDefault(partition, Response.NONE);
-            if (offset < floor.offset()) {
+            long began = floor.transaction().beginLine();
+            if (offset < historyIndex.recoveries().lowest(partition, floor.offset(), began, line.number())) {
                 report(
                         floor.transaction(),
                         "with offset " + floor.offset() + " of " + partition + ", but " + request.group() + " has "
