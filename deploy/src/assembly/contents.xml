@@ -23,6 +23,12 @@
       <outputDirectory>systemd</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
+    <!-- Only a release build has this directory. -->
+    <fileSet>
+      <directory>${project.build.directory}/notices</directory>
+      <outputDirectory>.</outputDirectory>
+      <fileMode>0644</fileMode>
+    </fileSet>
   </fileSets>
   <dependencySets>
     <dependencySet>

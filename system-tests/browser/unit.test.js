@@ -4,8 +4,9 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 // Node.js would load the files as CommonJS, since no package.json lies beside them.
+const web = new URL('../../console/src/main/resources/dev/balsa/console/web/', import.meta.url);
 const load = (name) => {
-  const source = readFileSync(new URL(`../../main/resources/dev/balsa/console/web/${name}`, import.meta.url));
+  const source = readFileSync(new URL(name, web));
   return import(`data:text/javascript;base64,${source.toString('base64')}`);
 };
 const { asHexDump, asJson, decode, encode, preview } = await load('bytes.js');

@@ -57,7 +57,7 @@ def classpath(pom, *properties):
 
 
 def tools_classpath():
-    return classpath(HERE.parent / "clients" / "pom.xml", "-Dkafka.artifact=kafka-tools", "-Dkafka.version=4.4.0")
+    return classpath(HERE.parent / "kafka-clients" / "pom.xml", "-Dkafka.artifact=kafka-tools", "-Dkafka.version=4.4.0")
 
 
 def download():

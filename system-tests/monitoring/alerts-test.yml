@@ -1,5 +1,5 @@
 # For `promtool test rules`: the alerts whose expressions are more than a comparison.
-rule_files: [../../dist/monitoring/alerts.yml]
+rule_files: [../../deploy/src/dist/monitoring/alerts.yml]
 evaluation_interval: 1m
 tests:
   - name: produce errors fire even if no batch has ever succeeded, but not if they are rare

@@ -9,7 +9,7 @@ import threading
 import time
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[4]
+ROOT = Path(__file__).resolve().parents[2]
 PORT = int(os.environ.get("KAFKA_CHECK_PORT", "19400"))
 TIMEOUT_SECONDS = 150
 

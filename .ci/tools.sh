@@ -1,0 +1,93 @@
+# shellcheck shell=bash disable=SC2154
+# Finds or installs what the steps of .ci/run need. Temporary installations go to the directory $tools.
+
+python_packages=/usr/lib/python3/dist-packages
+required_java=25
+
+is_required_jdk() {
+  [[ -x "$1/bin/javac" ]] && "$1/bin/javac" -version 2>&1 | grep -q "^javac ${required_java}\b"
+}
+
+find_jdk() {
+  local home
+  for home in "${JAVA_HOME:-}" /usr/lib/jvm/*; do
+    if [[ -n "$home" ]] && is_required_jdk "$home"; then
+      printf '%s\n' "$home"
+      return 0
+    fi
+  done
+  return 1
+}
+
+install_jdk() {
+  local package run=()
+  command -v apt-get >/dev/null || return 1
+  if [[ $EUID -ne 0 ]]; then
+    command -v sudo >/dev/null || return 1
+    run=(sudo -n)
+  fi
+  "${run[@]}" apt-get update -qq || true
+  for package in "openjdk-${required_java}-jdk-headless" "temurin-${required_java}-jdk"; do
+    if "${run[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "$package"; then
+      return 0
+    fi
+  done
+  return 1
+}
+
+select_jdk() {
+  if ! JAVA_HOME=$(find_jdk); then
+    echo "No JDK ${required_java} found; trying to install one." >&2
+    install_jdk >&2 || true
+    if ! JAVA_HOME=$(find_jdk); then
+      echo "Balsa needs a JDK ${required_java}: install one under /usr/lib/jvm or point JAVA_HOME at it." >&2
+      exit 1
+    fi
+  fi
+  export JAVA_HOME
+  echo "JAVA_HOME=$JAVA_HOME"
+}
+
+# Takes pairs of a command or path and the Debian package that has it.
+require_debian() {
+  local missing=() pair
+  for pair in "$@"; do
+    [[ ${pair%%:*} == /* && -e ${pair%%:*} ]] || command -v "${pair%%:*}" >/dev/null || missing+=("${pair##*:}")
+  done
+  [[ ${#missing[@]} -gt 0 ]] || return 0
+  [[ $EUID -eq 0 ]] || { echo "error: this step needs: sudo apt-get install ${missing[*]}" >&2; return 1; }
+  echo "Installing: ${missing[*]}"
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "${missing[@]}" >/dev/null
+}
+
+# Takes a Debian package and its commands. Unpacks it, since installing it would start a service.
+require_unpacked() {
+  ! hash "${@:2}" 2>/dev/null || return 0
+  local directory=$tools/$1
+  mkdir -p "$directory"
+  (cd "$directory" && { apt-get download -qq "$1" || { apt-get update -qq && apt-get download -qq "$1"; }; })
+  dpkg-deb -x "$directory/$1"_*.deb "$directory"
+  PATH=$directory/usr/bin:$PATH
+}
+
+# Takes pairs of a command and its conda-forge package, for programs that Debian lacks or has in too old a version.
+require_conda() {
+  ! hash "${@%%:*}" 2>/dev/null || return 0
+  command -v micromamba >/dev/null || { echo "error: this step needs micromamba, or on the PATH: ${*%%:*}" >&2; return 1; }
+  local directory=$tools/conda-$BASHPID
+  micromamba create -q -y -p "$directory" -c conda-forge "${@#*:}"
+  PATH=$directory/bin:$PATH
+}
+
+require_node() {
+  require_debian node:nodejs npm:npm
+}
+
+# What the Python and TypeScript clients need to build and run.
+require_clients() {
+  require_node
+  require_debian protoc:protobuf-compiler "$python_packages/grpc:python3-grpcio" \
+    "$python_packages/google/protobuf:python3-protobuf" "$python_packages/pip:python3-pip" \
+    "$python_packages/setuptools:python3-setuptools" "$python_packages/wheel:python3-wheel"
+}
