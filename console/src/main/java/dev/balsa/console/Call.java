@@ -2,11 +2,11 @@ package dev.balsa.console;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
-import dev.balsa.broker.access.AclOperation;
-import dev.balsa.broker.access.Resource;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.RedirectException;
+import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.ErrorReason;

@@ -1,7 +1,7 @@
 package dev.balsa.console;
 
-import dev.balsa.broker.api.AdminApi;
-import dev.balsa.broker.api.BrokerStats;
+import dev.balsa.broker.api.admin.AdminApi;
+import dev.balsa.broker.api.admin.BrokerStats;
 import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.PartitionHealth;
 import dev.balsa.broker.error.FailureException;

@@ -1,6 +1,6 @@
 package dev.balsa.console;
 
-import dev.balsa.broker.api.ActivityApi;
+import dev.balsa.broker.api.admin.ActivityApi;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import java.util.ArrayList;

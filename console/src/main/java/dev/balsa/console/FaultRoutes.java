@@ -1,6 +1,6 @@
 package dev.balsa.console;
 
-import dev.balsa.broker.api.FaultApi;
+import dev.balsa.broker.api.admin.FaultApi;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.fault.Fault;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.balsa.console;
 
-import dev.balsa.broker.api.GroupApi;
-import dev.balsa.broker.api.GroupLag;
-import dev.balsa.broker.api.PartitionPositions;
+import dev.balsa.broker.api.group.GroupApi;
+import dev.balsa.broker.api.group.GroupLag;
+import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;

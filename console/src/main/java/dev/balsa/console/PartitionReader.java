@@ -1,7 +1,7 @@
 package dev.balsa.console;
 
-import dev.balsa.broker.api.FetchApi;
-import dev.balsa.broker.api.FetchedRecords;
+import dev.balsa.broker.api.fetch.FetchApi;
+import dev.balsa.broker.api.fetch.FetchedRecords;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

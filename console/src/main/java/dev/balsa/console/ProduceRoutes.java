@@ -1,6 +1,6 @@
 package dev.balsa.console;
 
-import dev.balsa.broker.api.ProduceApi;
+import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.produce.Acks;

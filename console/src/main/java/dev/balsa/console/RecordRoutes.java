@@ -1,6 +1,6 @@
 package dev.balsa.console;
 
-import dev.balsa.broker.api.FetchApi;
+import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

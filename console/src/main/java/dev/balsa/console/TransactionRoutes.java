@@ -1,7 +1,7 @@
 package dev.balsa.console;
 
-import dev.balsa.broker.api.TransactionApi;
-import dev.balsa.broker.api.TransactionDescription;
+import dev.balsa.broker.api.transaction.TransactionApi;
+import dev.balsa.broker.api.transaction.TransactionDescription;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import java.util.ArrayList;

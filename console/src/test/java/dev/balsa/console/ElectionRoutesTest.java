@@ -2,8 +2,8 @@ package dev.balsa.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.api.ActivityApi.Election;
-import dev.balsa.broker.api.ActivityApi.Elections;
+import dev.balsa.broker.api.admin.ActivityApi.Election;
+import dev.balsa.broker.api.admin.ActivityApi.Elections;
 import dev.balsa.broker.metadata.PartitionId;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -9,7 +9,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import dev.balsa.broker.access.AuditLog;
+import dev.balsa.broker.security.access.AuditLog;
 import dev.balsa.broker.security.CertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;

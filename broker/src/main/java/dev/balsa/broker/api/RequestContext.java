@@ -1,6 +1,8 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.api.memory.MemoryAccount;
+
+import dev.balsa.broker.security.access.Principal;
 
 /** The caller and lifetime of one request or stream. Implemented by each front end; must be thread-safe. */
 public interface RequestContext {

@@ -1,6 +1,6 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.access.SecurityEntry;
+import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.access.ScramUser;
+import dev.balsa.broker.security.access.ScramUser;
 import java.util.Optional;
 
 /**

@@ -1,8 +1,8 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.cluster.reassignment.TargetAssignment;
+import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.metadata.MetadataPublisher;
-import dev.balsa.broker.retention.RetentionPorts;
+import dev.balsa.broker.replication.retention.RetentionPorts;
 import dev.balsa.raft.core.RaftStatus;
 import java.time.InstantSource;
 import java.util.List;

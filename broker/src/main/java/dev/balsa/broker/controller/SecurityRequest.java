@@ -1,9 +1,9 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.access.Acl;
-import dev.balsa.broker.access.AclFilter;
-import dev.balsa.broker.access.ScramCredential;
-import dev.balsa.broker.access.ScramMechanism;
+import dev.balsa.broker.security.access.Acl;
+import dev.balsa.broker.security.access.AclFilter;
+import dev.balsa.broker.security.access.ScramCredential;
+import dev.balsa.broker.security.access.ScramMechanism;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;

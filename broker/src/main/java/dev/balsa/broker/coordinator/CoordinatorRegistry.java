@@ -1,8 +1,8 @@
 package dev.balsa.broker.coordinator;
 
-import dev.balsa.broker.statemachine.RecordEntryFactory;
-import dev.balsa.broker.statemachine.ReplicaFactory;
-import dev.balsa.broker.statemachine.StoredState;
+import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
+import dev.balsa.broker.replication.statemachine.ReplicaFactory;
+import dev.balsa.broker.replication.statemachine.StoredState;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.core.RaftSettings;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.access.Principal;
-import dev.balsa.broker.protocol.CallPrincipal;
-import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.peer.protocol.CallPrincipal;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.security.Authenticator;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.broker.security.LoginSession;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.api.ClusterApi;
+import dev.balsa.broker.api.admin.ClusterApi;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.protocol.CommonMessages;
+import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.log.StoreStats;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.DescribeReplicationRequest;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.api.FaultApi;
+import dev.balsa.broker.api.admin.FaultApi;
 import dev.balsa.proto.fault.v1alpha1.ActiveFault;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
 import dev.balsa.proto.fault.v1alpha1.HealFaultsRequest;

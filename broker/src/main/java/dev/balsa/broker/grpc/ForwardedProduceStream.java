@@ -1,12 +1,12 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.ProduceApi;
-import dev.balsa.broker.api.ProduceStreamWatch;
+import dev.balsa.broker.api.produce.ProduceApi;
+import dev.balsa.broker.api.produce.ProduceStreamWatch;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.v1.PartitionWrite;
 import dev.balsa.proto.v1.PartitionWriteResult;
 import dev.balsa.proto.v1.ProduceRequest;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.api.GroupApi;
-import dev.balsa.broker.api.GroupLag;
-import dev.balsa.broker.api.GroupOffset;
+import dev.balsa.broker.api.group.GroupApi;
+import dev.balsa.broker.api.group.GroupLag;
+import dev.balsa.broker.api.group.GroupOffset;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
@@ -16,8 +16,8 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.broker.protocol.CommonMessages;
-import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.CommonMessages;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.DescribeGroupResponse;
 import dev.balsa.proto.v1.GetGroupLagResponse;

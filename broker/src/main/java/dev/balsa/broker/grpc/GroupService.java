@@ -2,12 +2,12 @@ package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.GroupApi;
-import dev.balsa.broker.api.OffsetApi;
+import dev.balsa.broker.api.group.GroupApi;
+import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.peer.Forwarder;
-import dev.balsa.broker.protocol.CommonMessages;
-import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.CommonMessages;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.v1.DeleteGroupRequest;
 import dev.balsa.proto.v1.DeleteGroupResponse;
 import dev.balsa.proto.v1.DescribeGroupRequest;

@@ -1,18 +1,18 @@
 package dev.balsa.broker.grpc;
 
 import com.google.protobuf.Message;
-import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.grpc.limits.CallTracer;
 import dev.balsa.broker.peer.Forwarder;
-import dev.balsa.broker.protocol.CallOrigin;
-import dev.balsa.broker.protocol.CallPrincipal;
-import dev.balsa.broker.protocol.GrpcErrors;
-import dev.balsa.broker.protocol.UnaryCalls;
+import dev.balsa.broker.peer.protocol.CallOrigin;
+import dev.balsa.broker.peer.protocol.CallPrincipal;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.UnaryCalls;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;

@@ -1,15 +1,15 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.MaintenanceApi;
-import dev.balsa.broker.api.RedirectException;
+import dev.balsa.broker.api.admin.MaintenanceApi;
+import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.cluster.recovery.LostGroup;
 import dev.balsa.broker.cluster.recovery.RecoveryOutcome;
 import dev.balsa.broker.cluster.recovery.RecoveryStep;
 import dev.balsa.broker.cluster.recovery.Survivor;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.peer.MaintenanceClient;
-import dev.balsa.broker.protocol.CommonMessages;
+import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.proto.v1.GetFeaturesRequest;
 import dev.balsa.proto.v1.GetFeaturesResponse;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;

@@ -1,11 +1,11 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.api.MembershipApi;
+import dev.balsa.broker.api.admin.MembershipApi;
 import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.ClusterMembership;
 import dev.balsa.broker.peer.Forwarder;
-import dev.balsa.broker.protocol.CommonMessages;
+import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.proto.v1.AddControllerRequest;
 import dev.balsa.proto.v1.AddControllerResponse;
 import dev.balsa.proto.v1.CancelMovesRequest;

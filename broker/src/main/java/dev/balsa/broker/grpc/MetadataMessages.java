@@ -1,9 +1,9 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.api.MetadataApi;
+import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.v1.PartitionMetadata;
 import dev.balsa.proto.v1.TopicMetadata;
 

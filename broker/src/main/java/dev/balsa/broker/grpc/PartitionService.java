@@ -1,10 +1,10 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.api.AdminApi;
+import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.peer.Forwarder;
-import dev.balsa.broker.protocol.CommonMessages;
+import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.proto.v1.DeleteRecordsRequest;
 import dev.balsa.proto.v1.DeleteRecordsResponse;
 import dev.balsa.proto.v1.PartitionServiceGrpc;

@@ -3,7 +3,7 @@ package dev.balsa.broker.grpc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.api.AccessControl;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.api.SecurityApi;
+import dev.balsa.broker.api.admin.SecurityApi;
 import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.proto.v1.CreateAclsRequest;
 import dev.balsa.proto.v1.CreateAclsResponse;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.api.AdminApi;
+import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.metadata.TopicImage;

@@ -1,15 +1,15 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.api.TransactionApi;
-import dev.balsa.broker.api.TransactionDescription;
+import dev.balsa.broker.api.transaction.TransactionApi;
+import dev.balsa.broker.api.transaction.TransactionDescription;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.peer.Forwarder;
-import dev.balsa.broker.protocol.GrpcErrors;
-import dev.balsa.broker.protocol.TransactionMessages;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.TransactionMessages;
 import dev.balsa.proto.v1.AbortTransactionRequest;
 import dev.balsa.proto.v1.AbortTransactionResponse;
 import dev.balsa.proto.v1.DescribeTransactionRequest;

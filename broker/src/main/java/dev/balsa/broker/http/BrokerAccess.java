@@ -1,8 +1,8 @@
 package dev.balsa.broker.http;
 
 import dev.balsa.broker.api.BrokerApi;
-import dev.balsa.broker.api.ClientMemory;
-import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.error.Failure;

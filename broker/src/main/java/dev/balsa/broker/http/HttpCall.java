@@ -1,7 +1,7 @@
 package dev.balsa.broker.http;
 
-import dev.balsa.broker.access.Principal;
-import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
 import java.time.Duration;
 import org.eclipse.jetty.server.Request;

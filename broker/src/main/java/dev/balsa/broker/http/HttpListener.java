@@ -1,7 +1,7 @@
 package dev.balsa.broker.http;
 
 import dev.balsa.broker.http.ReadOnlyHandler.Reply;
-import dev.balsa.broker.metrics.NodeMetrics;
+import dev.balsa.broker.http.metrics.NodeMetrics;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.common.net.Endpoint;
 import java.io.ByteArrayOutputStream;

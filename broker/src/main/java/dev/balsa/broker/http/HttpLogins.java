@@ -1,6 +1,6 @@
 package dev.balsa.broker.http;
 
-import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.http;
 
-import dev.balsa.broker.access.AclOperation;
-import dev.balsa.broker.access.Resource;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;

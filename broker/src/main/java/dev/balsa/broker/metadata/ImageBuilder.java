@@ -1,7 +1,7 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.broker.access.SecurityEntry;
-import dev.balsa.broker.access.SecurityImage;
+import dev.balsa.broker.security.access.SecurityEntry;
+import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
 import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
 import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.broker.access.SecurityImage;
+import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;

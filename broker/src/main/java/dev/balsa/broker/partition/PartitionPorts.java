@@ -1,10 +1,10 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.cluster.reassignment.TargetAssignment;
-import dev.balsa.broker.compaction.LogCleaner;
+import dev.balsa.broker.replication.reassignment.TargetAssignment;
+import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
-import dev.balsa.broker.retention.RetentionPorts;
+import dev.balsa.broker.replication.retention.RetentionPorts;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.Executor;

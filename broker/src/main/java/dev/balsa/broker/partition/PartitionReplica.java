@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.cluster.reassignment.ReassignmentDriver;
+import dev.balsa.broker.replication.reassignment.ReassignmentDriver;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.CleanupPolicy;
@@ -30,11 +30,11 @@ import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.partition.retention.ControlPath;
 import dev.balsa.broker.partition.retention.RecordDeletion;
-import dev.balsa.broker.retention.DerivedState;
-import dev.balsa.broker.retention.LogRetention;
-import dev.balsa.broker.retention.SegmentPin;
-import dev.balsa.broker.transaction.TransactionMarker;
-import dev.balsa.broker.transaction.TransactionParticipant;
+import dev.balsa.broker.replication.retention.DerivedState;
+import dev.balsa.broker.replication.retention.LogRetention;
+import dev.balsa.broker.replication.retention.SegmentPin;
+import dev.balsa.broker.metadata.TransactionMarker;
+import dev.balsa.broker.metadata.TransactionParticipant;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.GroupId;

@@ -2,10 +2,10 @@ package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.KnownLeaders;
-import dev.balsa.broker.api.TopicCreator;
-import dev.balsa.broker.cluster.session.ControllerLink;
-import dev.balsa.broker.cluster.session.DiskStats;
+import dev.balsa.broker.api.routing.KnownLeaders;
+import dev.balsa.broker.api.routing.TopicCreator;
+import dev.balsa.broker.replication.ControllerLink;
+import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

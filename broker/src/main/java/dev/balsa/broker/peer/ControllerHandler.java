@@ -1,9 +1,9 @@
 package dev.balsa.broker.peer;
 
-import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.TopicCreator;
+import dev.balsa.broker.api.routing.TopicCreator;
 import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.CommandReply;
 import dev.balsa.broker.controller.CommandResult;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.peer;
 
-import dev.balsa.broker.protocol.UnaryCalls;
+import dev.balsa.broker.peer.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsResponse;
 import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;

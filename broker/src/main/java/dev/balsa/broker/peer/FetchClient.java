@@ -1,15 +1,15 @@
 package dev.balsa.broker.peer;
 
-import dev.balsa.broker.api.FetchApi;
-import dev.balsa.broker.api.FetchedRecords;
+import dev.balsa.broker.api.fetch.FetchApi;
+import dev.balsa.broker.api.fetch.FetchedRecords;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.RemotePartitions;
+import dev.balsa.broker.api.fetch.RemotePartitions;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
-import dev.balsa.broker.protocol.CommonMessages;
-import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.CommonMessages;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.proto.v1.FetchConsistency;
 import dev.balsa.proto.v1.FetchRequest;

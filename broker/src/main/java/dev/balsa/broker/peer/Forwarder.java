@@ -3,7 +3,7 @@ package dev.balsa.broker.peer;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.RedirectException;
+import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.api.RequestContext;
 import io.grpc.MethodDescriptor;
 import java.util.concurrent.CompletableFuture;

@@ -1,10 +1,10 @@
 package dev.balsa.broker.peer;
 
-import dev.balsa.broker.api.PartitionPositions;
+import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.api.Result;
-import dev.balsa.broker.protocol.CommonMessages;
-import dev.balsa.broker.protocol.GrpcErrors;
-import dev.balsa.broker.protocol.UnaryCalls;
+import dev.balsa.broker.peer.protocol.CommonMessages;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.GetPositionsRequest;
 import dev.balsa.proto.internal.v1.GetPositionsResponse;
 import dev.balsa.proto.internal.v1.Position;

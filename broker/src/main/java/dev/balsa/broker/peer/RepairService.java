@@ -1,7 +1,7 @@
 package dev.balsa.broker.peer;
 
 import com.google.protobuf.UnsafeByteOperations;
-import dev.balsa.broker.compaction.PrefixChunk;
+import dev.balsa.broker.partition.compaction.PrefixChunk;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.compaction.CompactedFrames;
 import dev.balsa.log.replica.PartitionLog;

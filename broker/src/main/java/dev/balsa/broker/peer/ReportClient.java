@@ -6,7 +6,7 @@ import dev.balsa.broker.cluster.health.HealthPeers;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.transport.PeerAddresses;
-import dev.balsa.broker.protocol.UnaryCalls;
+import dev.balsa.broker.peer.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.GetReportRequest;
 import dev.balsa.proto.internal.v1.PingRequest;
 import dev.balsa.proto.internal.v1.ReportServiceGrpc;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.cluster.health.BrokerReport;
-import dev.balsa.broker.time.MajorityClock;
+import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.proto.internal.v1.GetReportResponse;
 import dev.balsa.proto.v1.DataDirectoryStatus;

@@ -1,16 +1,16 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.api.TransactionApi;
-import dev.balsa.broker.api.TransactionPeers;
-import dev.balsa.broker.api.UnfinishedTransactions;
+import dev.balsa.broker.api.transaction.TransactionApi;
+import dev.balsa.broker.api.transaction.TransactionPeers;
+import dev.balsa.broker.api.transaction.UnfinishedTransactions;
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.protocol.GrpcErrors;
-import dev.balsa.broker.protocol.TransactionMessages;
-import dev.balsa.broker.transaction.ProducerEpoch;
-import dev.balsa.broker.transaction.TransactionIdentity;
-import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.TransactionMessages;
+import dev.balsa.broker.metadata.ProducerEpoch;
+import dev.balsa.broker.metadata.TransactionIdentity;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.proto.internal.v1.FindUnfinishedRequest;
 import dev.balsa.proto.internal.v1.MarkerResult;
 import dev.balsa.proto.internal.v1.MarkerWrite;

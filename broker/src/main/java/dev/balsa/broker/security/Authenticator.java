@@ -1,6 +1,6 @@
 package dev.balsa.broker.security;
 
-import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;

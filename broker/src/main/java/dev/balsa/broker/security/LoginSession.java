@@ -1,6 +1,6 @@
 package dev.balsa.broker.security;
 
-import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.security.access.Principal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.AccessControl;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.config.BrokerKeys;
@@ -8,9 +8,9 @@ import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
-import dev.balsa.broker.metrics.RequestMetrics;
+import dev.balsa.broker.http.metrics.RequestMetrics;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
-import dev.balsa.broker.replica.DiskMonitor;
+import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;

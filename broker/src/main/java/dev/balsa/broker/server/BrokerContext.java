@@ -4,7 +4,7 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.EndpointChannels;
-import dev.balsa.broker.time.MajorityClock;
+import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.Instant;
 import java.time.InstantSource;

@@ -5,7 +5,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
-import dev.balsa.broker.access.AuditLog;
+import dev.balsa.broker.security.access.AuditLog;
 import dev.balsa.broker.config.ConfigException;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.AccessControl;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.cluster.session.SessionSettings;
-import dev.balsa.broker.compaction.CleanerSettings;
+import dev.balsa.broker.partition.compaction.CleanerSettings;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
@@ -17,10 +17,10 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.retention.TopicPolicies;
-import dev.balsa.broker.retention.RetentionPorts;
-import dev.balsa.broker.retention.RetentionSettings;
+import dev.balsa.broker.replication.retention.RetentionPorts;
+import dev.balsa.broker.replication.retention.RetentionSettings;
 import dev.balsa.broker.security.SecuritySettings;
-import dev.balsa.broker.time.ClusterClock;
+import dev.balsa.broker.replication.time.ClusterClock;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.LogStoreSettings;

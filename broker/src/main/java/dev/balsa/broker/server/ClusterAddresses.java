@@ -1,6 +1,6 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.cluster.bootstrap.Prober;
+import dev.balsa.broker.bootstrap.Prober;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;

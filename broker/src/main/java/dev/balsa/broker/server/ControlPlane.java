@@ -1,8 +1,8 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.api.KnownLeaders;
-import dev.balsa.broker.cluster.bootstrap.RollbackDetector;
+import dev.balsa.broker.api.routing.KnownLeaders;
+import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.health.BrokerInspector;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
@@ -23,7 +23,7 @@ import dev.balsa.broker.peer.RepairService;
 import dev.balsa.broker.peer.ReportClient;
 import dev.balsa.broker.peer.ReportService;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
-import dev.balsa.broker.replica.DiskMonitor;
+import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.BindableService;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.AccessControl;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.BrokerApi;
-import dev.balsa.broker.api.FaultApi;
+import dev.balsa.broker.api.admin.FaultApi;
 import dev.balsa.broker.fault.ActiveFaults;
 import dev.balsa.broker.fault.FaultyFiles;
 import dev.balsa.broker.fault.FaultyTransport;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.access.Names;
-import dev.balsa.broker.access.ScramCredential;
-import dev.balsa.broker.access.ScramUser;
+import dev.balsa.broker.security.access.Names;
+import dev.balsa.broker.security.access.ScramCredential;
+import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.error.FailureException;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.BrokerApi;
-import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.grpc.ClientListeners;
 import dev.balsa.broker.grpc.ClientServices;
 import dev.balsa.broker.grpc.MaintenanceService;
@@ -11,7 +11,7 @@ import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.peer.PositionService;
 import dev.balsa.broker.peer.RelayService;
 import dev.balsa.broker.peer.transport.TransportSettings;
-import dev.balsa.broker.protocol.CallOrigin;
+import dev.balsa.broker.peer.protocol.CallOrigin;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import io.grpc.Server;

@@ -1,15 +1,15 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.cluster.bootstrap.ClockExchange;
-import dev.balsa.broker.cluster.bootstrap.HistoryStore;
-import dev.balsa.broker.cluster.bootstrap.Prober;
-import dev.balsa.broker.cluster.bootstrap.RollbackDetector;
+import dev.balsa.broker.bootstrap.ClockExchange;
+import dev.balsa.broker.bootstrap.HistoryStore;
+import dev.balsa.broker.bootstrap.Prober;
+import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
-import dev.balsa.broker.time.MajorityClock;
-import dev.balsa.broker.time.SavedTime;
+import dev.balsa.broker.replication.time.MajorityClock;
+import dev.balsa.broker.replication.time.SavedTime;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.proto.internal.v1.DirectoryStart;

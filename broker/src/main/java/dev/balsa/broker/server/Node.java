@@ -1,10 +1,10 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.cluster.bootstrap.ClusterFormation;
-import dev.balsa.broker.cluster.bootstrap.Discovery;
-import dev.balsa.broker.cluster.bootstrap.Eviction;
-import dev.balsa.broker.cluster.bootstrap.Prober;
-import dev.balsa.broker.cluster.bootstrap.RollbackDetector;
+import dev.balsa.broker.bootstrap.ClusterFormation;
+import dev.balsa.broker.bootstrap.Discovery;
+import dev.balsa.broker.bootstrap.Eviction;
+import dev.balsa.broker.bootstrap.Prober;
+import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.recovery.DirectoryFence;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.cluster.bootstrap.Prober;
-import dev.balsa.broker.cluster.leadership.ElectionHistory;
-import dev.balsa.broker.cluster.leadership.LeadershipTable;
-import dev.balsa.broker.cluster.reassignment.MoveThrottle;
+import dev.balsa.broker.bootstrap.Prober;
+import dev.balsa.broker.replication.leadership.ElectionHistory;
+import dev.balsa.broker.replication.leadership.LeadershipTable;
+import dev.balsa.broker.replication.reassignment.MoveThrottle;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;

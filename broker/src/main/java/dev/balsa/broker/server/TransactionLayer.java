@@ -1,16 +1,16 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.AccessControl;
-import dev.balsa.broker.api.Intermediaries;
-import dev.balsa.broker.api.InternalTopic;
-import dev.balsa.broker.api.MarkerRouter;
-import dev.balsa.broker.api.OrphanedTransactions;
-import dev.balsa.broker.api.ParticipantRegistrar;
-import dev.balsa.broker.api.ProducerIds;
-import dev.balsa.broker.api.TopicVisibility;
-import dev.balsa.broker.api.TransactionApi;
-import dev.balsa.broker.api.TransactionRouter;
-import dev.balsa.broker.api.UnfinishedTransactions;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.routing.Intermediaries;
+import dev.balsa.broker.api.routing.InternalTopic;
+import dev.balsa.broker.api.transaction.MarkerRouter;
+import dev.balsa.broker.api.transaction.OrphanedTransactions;
+import dev.balsa.broker.api.transaction.ParticipantRegistrar;
+import dev.balsa.broker.api.produce.ProducerIds;
+import dev.balsa.broker.api.routing.TopicVisibility;
+import dev.balsa.broker.api.transaction.TransactionApi;
+import dev.balsa.broker.api.transaction.TransactionRouter;
+import dev.balsa.broker.api.transaction.UnfinishedTransactions;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.TransactionClient;

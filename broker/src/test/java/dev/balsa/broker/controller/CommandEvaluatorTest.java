@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.access.ScramCredential;
-import dev.balsa.broker.access.ScramMechanism;
-import dev.balsa.broker.api.AccessControl;
+import dev.balsa.broker.security.access.ScramCredential;
+import dev.balsa.broker.security.access.ScramMechanism;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.controller.ControllerCommand.AddPartitions;
 import dev.balsa.broker.controller.ControllerCommand.AllocateProducerIds;
 import dev.balsa.broker.controller.ControllerCommand.AlterTopic;

@@ -20,7 +20,7 @@ import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
 import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
 import dev.balsa.broker.metadata.MetadataRecordBatch;
-import dev.balsa.broker.store.MemoryStateStore;
+import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.raft.ReplicaId;
 import java.nio.ByteBuffer;

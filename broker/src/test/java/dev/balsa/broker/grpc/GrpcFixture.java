@@ -1,16 +1,16 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.api.ByteBudget;
-import dev.balsa.broker.api.ClientMemory;
-import dev.balsa.broker.api.FetchApi;
-import dev.balsa.broker.api.LeaderLookup;
-import dev.balsa.broker.api.PartitionRouter;
-import dev.balsa.broker.api.ProduceApi;
-import dev.balsa.broker.api.ProducerIds;
+import dev.balsa.broker.api.memory.ByteBudget;
+import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.fetch.FetchApi;
+import dev.balsa.broker.api.routing.LeaderLookup;
+import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.api.produce.ProduceApi;
+import dev.balsa.broker.api.produce.ProducerIds;
 import dev.balsa.broker.api.RequestObserver;
-import dev.balsa.broker.api.TopicAutoCreation;
-import dev.balsa.broker.api.WriteValidation;
+import dev.balsa.broker.api.routing.TopicAutoCreation;
+import dev.balsa.broker.api.produce.WriteValidation;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.metadata.PartitionId;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.api.ClientMemory;
-import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.record.ProducerStamp;

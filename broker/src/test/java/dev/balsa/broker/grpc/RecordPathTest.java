@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.produce.BatchValidator;
 import dev.balsa.broker.partition.produce.ProducePolicy;

@@ -1,15 +1,15 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.broker.access.Acl;
-import dev.balsa.broker.access.AclOperation;
-import dev.balsa.broker.access.AclPermission;
-import dev.balsa.broker.access.PatternType;
-import dev.balsa.broker.access.Quota;
-import dev.balsa.broker.access.ResourceType;
-import dev.balsa.broker.access.ScramCredential;
-import dev.balsa.broker.access.ScramMechanism;
-import dev.balsa.broker.access.ScramUser;
-import dev.balsa.broker.access.SecurityEntry;
+import dev.balsa.broker.security.access.Acl;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.AclPermission;
+import dev.balsa.broker.security.access.PatternType;
+import dev.balsa.broker.security.access.Quota;
+import dev.balsa.broker.security.access.ResourceType;
+import dev.balsa.broker.security.access.ScramCredential;
+import dev.balsa.broker.security.access.ScramMechanism;
+import dev.balsa.broker.security.access.ScramUser;
+import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
 import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;

@@ -14,7 +14,7 @@ import dev.balsa.broker.partition.producerstate.MarkerPayload;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.FakeRegistrar;
 import dev.balsa.broker.testing.ReplicaFixture;
-import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;

@@ -16,7 +16,7 @@ import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.Produced;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
-import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.log.compaction.CompactedPrefix;
 import dev.balsa.raft.core.RejectReason;

@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.RedirectException;
+import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.testing.TestContext;
 import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;

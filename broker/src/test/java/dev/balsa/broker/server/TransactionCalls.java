@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.error.ErrorReason;
-import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.DescribeTransactionRequest;
 import dev.balsa.proto.v1.EndTransactionRequest;

@@ -2,7 +2,7 @@ package dev.balsa.broker.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.DeleteRecordsRequest;
 import dev.balsa.proto.v1.FetchPartition;

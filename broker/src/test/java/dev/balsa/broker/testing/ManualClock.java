@@ -1,8 +1,8 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.partition.produce.WallClock;
-import dev.balsa.broker.time.ClusterClock;
-import dev.balsa.broker.time.ClusterTime;
+import dev.balsa.broker.replication.time.ClusterClock;
+import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 

@@ -1,6 +1,6 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.cluster.reassignment.TargetAssignment;
+import dev.balsa.broker.replication.reassignment.TargetAssignment;
 
 /** A target assignment that never requests a reassignment. */
 public final class NoReassignment implements TargetAssignment {

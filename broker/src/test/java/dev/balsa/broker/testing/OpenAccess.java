@@ -1,8 +1,8 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.access.AuditLog;
-import dev.balsa.broker.api.AccessControl;
-import dev.balsa.broker.api.Quotas;
+import dev.balsa.broker.security.access.AuditLog;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.metadata.MetadataImage;
 import java.time.Instant;
 import java.time.InstantSource;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.Relay;
 import dev.balsa.broker.api.RequestContext;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.access.Principal;
-import dev.balsa.broker.api.ClientMemory;
-import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
 
 /** A request without a deadline, which the test can cancel. */

@@ -1,10 +1,10 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.compaction.CleanerSettings;
-import dev.balsa.broker.compaction.LogCleaner;
-import dev.balsa.broker.retention.RetentionPorts;
-import dev.balsa.broker.retention.RetentionSettings;
-import dev.balsa.broker.time.ClusterTime;
+import dev.balsa.broker.partition.compaction.CleanerSettings;
+import dev.balsa.broker.partition.compaction.LogCleaner;
+import dev.balsa.broker.replication.retention.RetentionPorts;
+import dev.balsa.broker.replication.retention.RetentionSettings;
+import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.retention.RetentionPolicy;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -2,9 +2,9 @@ package dev.balsa.broker.testing;
 
 import dev.balsa.broker.controller.StoredImage;
 import dev.balsa.broker.metadata.MetadataDelta;
-import dev.balsa.broker.statemachine.Checkpoint;
-import dev.balsa.broker.statemachine.SnapshotFiles;
-import dev.balsa.broker.store.StateStore;
+import dev.balsa.broker.replication.statemachine.Checkpoint;
+import dev.balsa.broker.replication.statemachine.SnapshotFiles;
+import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;

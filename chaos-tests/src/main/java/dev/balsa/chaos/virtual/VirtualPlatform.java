@@ -3,7 +3,7 @@ package dev.balsa.chaos.virtual;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.server.BrokerNetwork;
 import dev.balsa.broker.server.BrokerPlatform;
-import dev.balsa.broker.store.StateStore;
+import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;

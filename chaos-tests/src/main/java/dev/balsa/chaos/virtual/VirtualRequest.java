@@ -1,8 +1,8 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.broker.access.Principal;
-import dev.balsa.broker.api.ClientMemory;
-import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
 
 /** The context of a request that a simulated client passes directly to the application layer. */

@@ -1,6 +1,6 @@
 package dev.balsa.chaos.virtual;
 
-import dev.balsa.broker.access.SecurityImage;
+import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.HistoryChecker;

@@ -1,7 +1,7 @@
 package dev.balsa.chaos.memory;
 
 import com.google.protobuf.Descriptors;
-import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.v1.InitProducerRequest;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import io.grpc.CallOptions;

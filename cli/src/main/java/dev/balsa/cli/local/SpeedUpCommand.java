@@ -1,7 +1,7 @@
 package dev.balsa.cli.local;
 
 import dev.balsa.broker.config.PortBlock;
-import dev.balsa.broker.store.RocksLibrary;
+import dev.balsa.broker.replication.store.RocksLibrary;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;

@@ -1,12 +1,12 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.access.Acl;
-import dev.balsa.broker.access.AclFilter;
-import dev.balsa.broker.access.AclOperation;
-import dev.balsa.broker.access.AclPermission;
-import dev.balsa.broker.access.PatternType;
-import dev.balsa.broker.access.ResourceType;
-import dev.balsa.broker.api.SecurityApi;
+import dev.balsa.broker.security.access.Acl;
+import dev.balsa.broker.security.access.AclFilter;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.AclPermission;
+import dev.balsa.broker.security.access.PatternType;
+import dev.balsa.broker.security.access.ResourceType;
+import dev.balsa.broker.api.admin.SecurityApi;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

@@ -1,6 +1,6 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.api.AdminApi;
+import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.FailureException;

@@ -1,9 +1,9 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;

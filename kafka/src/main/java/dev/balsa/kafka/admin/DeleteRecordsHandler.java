@@ -1,6 +1,6 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.api.FetchApi;
+import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;

@@ -1,6 +1,6 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.api.AdminApi;
+import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import java.util.ArrayList;

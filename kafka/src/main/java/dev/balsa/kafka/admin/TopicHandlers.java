@@ -1,8 +1,8 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.access.AclOperation;
-import dev.balsa.broker.access.Resource;
-import dev.balsa.broker.api.AdminApi;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.FailureException;

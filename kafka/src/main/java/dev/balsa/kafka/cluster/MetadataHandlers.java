@@ -1,7 +1,7 @@
 package dev.balsa.kafka.cluster;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.MetadataApi;
+import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;

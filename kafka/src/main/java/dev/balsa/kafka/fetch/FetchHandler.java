@@ -1,7 +1,7 @@
 package dev.balsa.kafka.fetch;
 
-import dev.balsa.broker.api.FetchApi;
-import dev.balsa.broker.api.FetchedRecords;
+import dev.balsa.broker.api.fetch.FetchApi;
+import dev.balsa.broker.api.fetch.FetchedRecords;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.Failure;

@@ -1,8 +1,8 @@
 package dev.balsa.kafka.fetch;
 
-import dev.balsa.broker.api.FetchApi;
-import dev.balsa.broker.api.FetchApi.FoundOffset;
-import dev.balsa.broker.api.FetchApi.OffsetKind;
+import dev.balsa.broker.api.fetch.FetchApi;
+import dev.balsa.broker.api.fetch.FetchApi.FoundOffset;
+import dev.balsa.broker.api.fetch.FetchApi.OffsetKind;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;

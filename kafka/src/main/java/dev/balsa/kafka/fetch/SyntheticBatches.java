@@ -1,6 +1,6 @@
 package dev.balsa.kafka.fetch;
 
-import dev.balsa.broker.api.FetchedRecords;
+import dev.balsa.broker.api.fetch.FetchedRecords;
 import dev.balsa.broker.partition.fetch.Isolation;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.balsa.kafka.group;
 
-import dev.balsa.broker.api.CoordinatorLocation;
+import dev.balsa.broker.api.routing.CoordinatorLocation;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

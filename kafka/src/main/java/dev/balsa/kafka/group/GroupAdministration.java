@@ -1,7 +1,7 @@
 package dev.balsa.kafka.group;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.GroupApi;
+import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;

@@ -1,6 +1,6 @@
 package dev.balsa.kafka.group;
 
-import dev.balsa.broker.api.GroupApi;
+import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;

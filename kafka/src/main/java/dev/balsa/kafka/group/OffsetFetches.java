@@ -1,7 +1,7 @@
 package dev.balsa.kafka.group;
 
-import dev.balsa.broker.api.GroupOffset;
-import dev.balsa.broker.api.OffsetApi;
+import dev.balsa.broker.api.group.GroupOffset;
+import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

@@ -1,9 +1,9 @@
 package dev.balsa.kafka.network;
 
-import dev.balsa.broker.api.ByteBudget;
-import dev.balsa.broker.api.ClientMemory;
-import dev.balsa.broker.api.MemoryAccount;
-import dev.balsa.broker.listener.ListenerPorts;
+import dev.balsa.broker.api.memory.ByteBudget;
+import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.memory.MemoryAccount;
+import dev.balsa.broker.http.listener.ListenerPorts;
 import dev.balsa.kafka.protocol.ApiTable;
 import dev.balsa.kafka.security.ConnectionLogin;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;

@@ -1,8 +1,8 @@
 package dev.balsa.kafka.network;
 
-import dev.balsa.broker.access.Principal;
-import dev.balsa.broker.api.MemoryAccount;
-import dev.balsa.broker.listener.ListenerPorts;
+import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.api.memory.MemoryAccount;
+import dev.balsa.broker.http.listener.ListenerPorts;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.kafka.protocol.KafkaConnection;
 import dev.balsa.kafka.security.ConnectionLogin;

@@ -1,6 +1,6 @@
 package dev.balsa.kafka.network;
 
-import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.kafka.security.ConnectionLogin;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package dev.balsa.kafka.network;
 
-import dev.balsa.broker.api.MetadataApi;
-import dev.balsa.broker.listener.ListenerExtension;
-import dev.balsa.broker.listener.ListenerPorts;
+import dev.balsa.broker.api.admin.MetadataApi;
+import dev.balsa.broker.http.listener.ListenerExtension;
+import dev.balsa.broker.http.listener.ListenerPorts;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.security.BrokerTls;

@@ -1,6 +1,6 @@
 package dev.balsa.kafka.produce;
 
-import dev.balsa.broker.api.ProduceApi;
+import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;

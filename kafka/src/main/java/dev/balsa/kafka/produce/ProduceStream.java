@@ -1,8 +1,8 @@
 package dev.balsa.kafka.produce;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.ProduceApi;
-import dev.balsa.broker.api.ProduceSession;
+import dev.balsa.broker.api.produce.ProduceApi;
+import dev.balsa.broker.api.produce.ProduceSession;
 import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.ErrorReason;

@@ -1,19 +1,19 @@
 package dev.balsa.kafka.protocol;
 
-import static dev.balsa.broker.access.AclOperation.ALTER;
-import static dev.balsa.broker.access.AclOperation.ALTER_CONFIGS;
-import static dev.balsa.broker.access.AclOperation.CLUSTER_ACTION;
-import static dev.balsa.broker.access.AclOperation.CREATE;
-import static dev.balsa.broker.access.AclOperation.DELETE;
-import static dev.balsa.broker.access.AclOperation.DESCRIBE;
-import static dev.balsa.broker.access.AclOperation.DESCRIBE_CONFIGS;
-import static dev.balsa.broker.access.AclOperation.IDEMPOTENT_WRITE;
-import static dev.balsa.broker.access.AclOperation.READ;
-import static dev.balsa.broker.access.AclOperation.WRITE;
+import static dev.balsa.broker.security.access.AclOperation.ALTER;
+import static dev.balsa.broker.security.access.AclOperation.ALTER_CONFIGS;
+import static dev.balsa.broker.security.access.AclOperation.CLUSTER_ACTION;
+import static dev.balsa.broker.security.access.AclOperation.CREATE;
+import static dev.balsa.broker.security.access.AclOperation.DELETE;
+import static dev.balsa.broker.security.access.AclOperation.DESCRIBE;
+import static dev.balsa.broker.security.access.AclOperation.DESCRIBE_CONFIGS;
+import static dev.balsa.broker.security.access.AclOperation.IDEMPOTENT_WRITE;
+import static dev.balsa.broker.security.access.AclOperation.READ;
+import static dev.balsa.broker.security.access.AclOperation.WRITE;
 
-import dev.balsa.broker.access.AclOperation;
-import dev.balsa.broker.access.Resource;
-import dev.balsa.broker.api.Access;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.error.FailureException;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package dev.balsa.kafka.protocol;
 
-import dev.balsa.broker.api.MetadataApi;
+import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.PartitionId;

@@ -1,8 +1,8 @@
 package dev.balsa.kafka.security;
 
-import dev.balsa.broker.access.Principal;
-import dev.balsa.broker.access.ScramMechanism;
-import dev.balsa.broker.api.AccessControl;
+import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.security.access.ScramMechanism;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.error.Failure;

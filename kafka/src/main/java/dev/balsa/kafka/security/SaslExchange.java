@@ -1,6 +1,6 @@
 package dev.balsa.kafka.security;
 
-import dev.balsa.broker.access.Principal;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.error.FailureException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

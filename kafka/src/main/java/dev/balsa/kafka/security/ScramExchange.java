@@ -1,9 +1,9 @@
 package dev.balsa.kafka.security;
 
-import dev.balsa.broker.access.Principal;
-import dev.balsa.broker.access.ScramCredential;
-import dev.balsa.broker.access.ScramMechanism;
-import dev.balsa.broker.api.AccessControl;
+import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.security.access.ScramCredential;
+import dev.balsa.broker.security.access.ScramMechanism;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;

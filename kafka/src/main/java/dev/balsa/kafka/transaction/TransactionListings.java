@@ -1,8 +1,8 @@
 package dev.balsa.kafka.transaction;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.TransactionApi;
-import dev.balsa.broker.api.TransactionDescription;
+import dev.balsa.broker.api.transaction.TransactionApi;
+import dev.balsa.broker.api.transaction.TransactionDescription;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.PartitionId;

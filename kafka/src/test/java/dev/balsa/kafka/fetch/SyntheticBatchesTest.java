@@ -2,7 +2,7 @@ package dev.balsa.kafka.fetch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.api.FetchedRecords;
+import dev.balsa.broker.api.fetch.FetchedRecords;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import java.nio.ByteBuffer;

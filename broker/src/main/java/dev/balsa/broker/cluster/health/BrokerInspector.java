@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
-import dev.balsa.broker.cluster.session.DiskStats;
+import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
-import dev.balsa.broker.time.MajorityClock;
+import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;

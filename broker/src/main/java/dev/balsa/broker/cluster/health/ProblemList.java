@@ -5,7 +5,7 @@ import dev.balsa.broker.cluster.health.ClusterHealth.Problem;
 import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
 import dev.balsa.broker.cluster.health.PartitionHealth.State;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.broker.time.MajorityClock;
+import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.log.StoreHealth;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -8,7 +8,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.ReplicaRecovery;
 import dev.balsa.broker.partition.Replicas;
-import dev.balsa.broker.statemachine.RecordProposal;
+import dev.balsa.broker.replication.statemachine.RecordProposal;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;

@@ -1,5 +1,8 @@
 package dev.balsa.broker.cluster.session;
 
+import dev.balsa.broker.replication.DiskStats;
+import dev.balsa.broker.replication.ControllerLink;
+
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

@@ -1,11 +1,11 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.statemachine.MapDiff;
-import dev.balsa.broker.statemachine.SnapshotFiles;
-import dev.balsa.broker.statemachine.StoredState;
-import dev.balsa.broker.store.StateKeys;
-import dev.balsa.broker.store.StateRows;
-import dev.balsa.broker.store.StateStore;
+import dev.balsa.broker.replication.statemachine.MapDiff;
+import dev.balsa.broker.replication.statemachine.SnapshotFiles;
+import dev.balsa.broker.replication.statemachine.StoredState;
+import dev.balsa.broker.replication.store.StateKeys;
+import dev.balsa.broker.replication.store.StateRows;
+import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.raft.GroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;

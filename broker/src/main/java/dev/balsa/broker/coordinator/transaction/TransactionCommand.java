@@ -1,6 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.statemachine.Request;
+import dev.balsa.broker.replication.statemachine.Request;
 import java.util.OptionalLong;
 
 /** A request to the transaction coordinator with its pending response. */

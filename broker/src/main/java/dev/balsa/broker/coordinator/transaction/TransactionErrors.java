@@ -4,7 +4,7 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.broker.transaction.TransactionIdentity;
+import dev.balsa.broker.metadata.TransactionIdentity;
 
 /** The errors of the transaction coordinator. */
 final class TransactionErrors {

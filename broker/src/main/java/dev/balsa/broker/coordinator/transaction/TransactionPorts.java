@@ -1,8 +1,8 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.cluster.reassignment.TargetAssignment;
+import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.coordinator.Coordinator;
-import dev.balsa.broker.retention.RetentionPorts;
+import dev.balsa.broker.replication.retention.RetentionPorts;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.InstantSource;

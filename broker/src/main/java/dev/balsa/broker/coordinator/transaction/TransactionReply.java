@@ -1,6 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.transaction.ProducerEpoch;
+import dev.balsa.broker.metadata.ProducerEpoch;
 import java.util.List;
 
 /** The result of a {@link TransactionRequest}. */

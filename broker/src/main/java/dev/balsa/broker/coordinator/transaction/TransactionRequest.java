@@ -1,8 +1,8 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.transaction.ProducerEpoch;
-import dev.balsa.broker.transaction.TransactionIdentity;
-import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.metadata.ProducerEpoch;
+import dev.balsa.broker.metadata.TransactionIdentity;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.raft.GroupId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.transaction.ProducerEpoch;
-import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.metadata.ProducerEpoch;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.raft.GroupId;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.grpc.limits;
 
-import dev.balsa.broker.api.MemoryAccount;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerStreamTracer;

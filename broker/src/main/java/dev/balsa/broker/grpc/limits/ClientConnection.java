@@ -1,6 +1,6 @@
 package dev.balsa.broker.grpc.limits;
 
-import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.broker.api.memory.ClientMemory;
 import io.grpc.Attributes;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.grpc.limits;
 
-import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;

@@ -3,7 +3,7 @@ package dev.balsa.broker.grpc.limits;
 import com.google.protobuf.MessageLite;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.protocol.GrpcErrors;
+import dev.balsa.broker.peer.protocol.GrpcErrors;
 import io.grpc.ForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.compaction;
 
 import dev.balsa.broker.partition.producerstate.CompactionState;
-import dev.balsa.broker.time.ClusterTime;
+import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.compaction.CompactedPrefix;
 import dev.balsa.log.retention.CompactionPolicy;
 import dev.balsa.log.segment.SegmentExtent;

@@ -2,8 +2,8 @@ package dev.balsa.broker.partition.compaction;
 
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.CompactionState;
-import dev.balsa.broker.retention.LogRetention;
-import dev.balsa.broker.time.ClusterTime;
+import dev.balsa.broker.replication.retention.LogRetention;
+import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.retention.CompactionPolicy;
 import dev.balsa.log.segment.SegmentExtent;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.metadata.TimestampType;
-import dev.balsa.broker.statemachine.StampedEntries;
-import dev.balsa.broker.time.ClusterClock;
-import dev.balsa.broker.time.ClusterTime;
+import dev.balsa.broker.replication.statemachine.StampedEntries;
+import dev.balsa.broker.replication.time.ClusterClock;
+import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.common.record.BatchStamp;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.core.Proposal;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.raft.log.Entry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

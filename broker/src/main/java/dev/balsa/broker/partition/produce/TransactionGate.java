@@ -6,7 +6,7 @@ import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.CommittedTransactions;
 import dev.balsa.broker.partition.producerstate.OpenTransaction;
 import dev.balsa.broker.partition.producerstate.TransactionState;
-import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
 import java.util.Collections;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition.producerstate;
 
-import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
 import java.util.ArrayList;

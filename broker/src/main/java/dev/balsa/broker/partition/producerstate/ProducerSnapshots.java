@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition.producerstate;
 
-import dev.balsa.broker.statemachine.LazySnapshotReader;
+import dev.balsa.broker.replication.statemachine.LazySnapshotReader;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.SnapshotChunk;

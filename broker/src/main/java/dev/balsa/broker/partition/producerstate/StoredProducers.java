@@ -1,12 +1,12 @@
 package dev.balsa.broker.partition.producerstate;
 
-import dev.balsa.broker.statemachine.Checkpoint;
-import dev.balsa.broker.statemachine.SnapshotFiles;
-import dev.balsa.broker.store.StagedSnapshot;
-import dev.balsa.broker.store.StateBatch;
-import dev.balsa.broker.store.StateKeys;
-import dev.balsa.broker.store.StateStore;
-import dev.balsa.broker.store.StateStore.Family;
+import dev.balsa.broker.replication.statemachine.Checkpoint;
+import dev.balsa.broker.replication.statemachine.SnapshotFiles;
+import dev.balsa.broker.replication.store.StagedSnapshot;
+import dev.balsa.broker.replication.store.StateBatch;
+import dev.balsa.broker.replication.store.StateKeys;
+import dev.balsa.broker.replication.store.StateStore;
+import dev.balsa.broker.replication.store.StateStore.Family;
 import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.EntryId;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition.producerstate;
 
-import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.metadata.TransactionMarker;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

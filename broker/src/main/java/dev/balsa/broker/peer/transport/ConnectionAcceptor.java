@@ -1,6 +1,6 @@
 package dev.balsa.broker.peer.transport;
 
-import dev.balsa.broker.cluster.leadership.LeadershipTable;
+import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.proto.internal.v1.LaneRequest;
 import dev.balsa.proto.internal.v1.LaneResponse;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.peer.transport;
 
-import dev.balsa.broker.cluster.leadership.Leadership;
-import dev.balsa.broker.cluster.leadership.LeadershipTable;
+import dev.balsa.broker.replication.leadership.Leadership;
+import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.GroupMessage;

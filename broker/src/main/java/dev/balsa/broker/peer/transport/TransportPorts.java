@@ -1,6 +1,6 @@
 package dev.balsa.broker.peer.transport;
 
-import dev.balsa.broker.cluster.leadership.LeadershipTable;
+import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;

@@ -1,5 +1,8 @@
 package dev.balsa.broker.cluster.session;
 
+import dev.balsa.broker.replication.ControllerLink;
+import dev.balsa.broker.replication.DiskStats;
+
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;

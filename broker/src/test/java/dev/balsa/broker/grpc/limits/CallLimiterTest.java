@@ -3,7 +3,7 @@ package dev.balsa.broker.grpc.limits;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import dev.balsa.broker.api.ClientMemory;
+import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;

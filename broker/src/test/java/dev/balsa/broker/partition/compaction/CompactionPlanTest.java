@@ -3,7 +3,7 @@ package dev.balsa.broker.partition.compaction;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.partition.producerstate.CompactionState;
-import dev.balsa.broker.time.ClusterTime;
+import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.compaction.CompactedFile;
 import dev.balsa.log.compaction.CompactedPrefix;
 import dev.balsa.log.retention.CompactionPolicy;

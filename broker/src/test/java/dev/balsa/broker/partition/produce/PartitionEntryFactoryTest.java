@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ManualClock;
-import dev.balsa.broker.time.ClusterTime;
+import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
-import dev.balsa.broker.statemachine.SnapshotFiles;
-import dev.balsa.broker.store.MemoryStateStore;
-import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.replication.statemachine.SnapshotFiles;
+import dev.balsa.broker.replication.store.MemoryStateStore;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.raft.GroupId;
 import java.io.IOException;

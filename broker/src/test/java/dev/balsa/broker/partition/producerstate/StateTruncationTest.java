@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
-import dev.balsa.broker.transaction.TransactionMarker;
+import dev.balsa.broker.metadata.TransactionMarker;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;

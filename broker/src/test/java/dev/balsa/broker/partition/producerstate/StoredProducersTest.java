@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Change;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
-import dev.balsa.broker.statemachine.SnapshotFiles;
-import dev.balsa.broker.store.MemoryStateStore;
+import dev.balsa.broker.replication.statemachine.SnapshotFiles;
+import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.log.EntryId;

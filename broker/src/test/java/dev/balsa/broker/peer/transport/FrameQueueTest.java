@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.cluster.leadership.LeadershipTable;
+import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.ReplicaId;

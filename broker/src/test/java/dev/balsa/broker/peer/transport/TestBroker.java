@@ -1,6 +1,6 @@
 package dev.balsa.broker.peer.transport;
 
-import dev.balsa.broker.cluster.leadership.LeadershipTable;
+import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.GroupId;

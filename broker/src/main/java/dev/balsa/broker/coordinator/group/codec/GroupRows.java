@@ -11,7 +11,7 @@ import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Target;
 import dev.balsa.broker.coordinator.group.state.Rebalance;
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
-import dev.balsa.broker.statemachine.MapDiff;
+import dev.balsa.broker.replication.statemachine.MapDiff;
 import dev.balsa.proto.internal.v1.StoredGroup;
 import dev.balsa.proto.internal.v1.StoredGroupCounters;
 import dev.balsa.proto.internal.v1.StoredMember;

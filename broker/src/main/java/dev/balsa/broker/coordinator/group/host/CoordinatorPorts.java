@@ -1,9 +1,9 @@
 package dev.balsa.broker.coordinator.group.host;
 
-import dev.balsa.broker.cluster.reassignment.TargetAssignment;
+import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
-import dev.balsa.broker.retention.RetentionPorts;
+import dev.balsa.broker.replication.retention.RetentionPorts;
 import dev.balsa.raft.GroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.InstantSource;

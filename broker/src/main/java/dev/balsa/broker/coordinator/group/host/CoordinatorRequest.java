@@ -5,7 +5,7 @@ import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.statemachine.Request;
+import dev.balsa.broker.replication.statemachine.Request;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.coordinator.group.host;
 
-import dev.balsa.broker.access.AclOperation;
-import dev.balsa.broker.access.Resource;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;

@@ -16,7 +16,7 @@ import dev.balsa.broker.coordinator.group.state.GroupRecord.RebalanceRecorded;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.TransactionEnded;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Target;
-import dev.balsa.broker.time.ClusterTime;
+import dev.balsa.broker.replication.time.ClusterTime;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -11,7 +11,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.broker.store.MemoryStateStore;
+import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.testing.FakeGroup;
 import dev.balsa.broker.testing.FakeHost;
 import dev.balsa.broker.testing.FakeLog;

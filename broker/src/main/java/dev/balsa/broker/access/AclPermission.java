@@ -1,7 +1,0 @@
-package dev.balsa.broker.access;
-
-/** The effect of an ACL. {@link #DENY} overrides every {@link #ALLOW}. */
-public enum AclPermission {
-    ALLOW,
-    DENY
-}

@@ -1,0 +1,276 @@
+package dev.balsa.broker.api.admin;
+
+import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.api.routing.TopicVisibility;
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.routing.ControllerRouter;
+import dev.balsa.broker.api.Futures;
+
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.controller.CommandResult;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.metadata.TopicOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Topic and partition administration. Requests are served by the active controller unless noted, and reads are
+ * linearizable.
+ */
+public final class AdminApi {
+    private static final int MAX_PAGE_SIZE = 1_000;
+    /**
+     * @param topics sorted by name
+     * @param nextPageToken empty on the last page
+     */
+    public record TopicPage(List<TopicImage> topics, String nextPageToken) {}
+
+    private final ControllerRouter controller;
+    private final MetadataSource metadata;
+    private final PartitionRouter partitions;
+    private final TopicVisibility visibility;
+    private final MetadataPropagation propagation;
+    private final TopicDefaults defaults;
+    private final int maxBatchBytes;
+    private final AccessControl accessControl;
+
+    /** @param maxBatchBytes the largest batch that this broker's journal holds */
+    public AdminApi(
+            ControllerRouter controller,
+            MetadataSource metadata,
+            PartitionRouter partitions,
+            TopicVisibility visibility,
+            MetadataPropagation propagation,
+            TopicDefaults defaults,
+            int maxBatchBytes,
+            AccessControl accessControl) {
+        this.accessControl = accessControl;
+        this.maxBatchBytes = maxBatchBytes;
+        this.controller = controller;
+        this.metadata = metadata;
+        this.partitions = partitions;
+        this.visibility = visibility;
+        this.propagation = propagation;
+        this.defaults = defaults;
+    }
+    /** @param awaitLeaders wait up to 10 s for all partitions to elect leaders; succeeds even if they do not */
+    public CompletableFuture<CommandResult.TopicChanged> createTopic(
+            RequestContext context, ControllerCommand.CreateTopic command, boolean awaitLeaders) {
+        return Futures.attempt(() -> {
+            Access access = accessControl.of(context);
+            access.requireAndAudit(
+                    "CreateTopic " + command.name(), AclOperation.CREATE, access.creationResource(command.name()));
+            return checkJournal(command.configs())
+                    .thenCompose(_ -> changeTopic(context, command, awaitLeaders && !command.validateOnly()))
+                    .thenApply(created -> withCollisions(access, created));
+        });
+    }
+
+    /** Adds a warning for each similar topic that the principal may describe. */
+    private CommandResult.TopicChanged withCollisions(Access access, CommandResult.TopicChanged created) {
+        List<String> warnings = new ArrayList<>(created.warnings());
+        String name = created.topic().name();
+        for (String other : metadata.image().topics().keySet()) {
+            if (!other.equals(name) && TopicName.collides(other, name) && access.mayDescribeTopic(other)) {
+                warnings.add("the name differs from topic " + other
+                        + " only in '.' and '_', which collide in the names of metrics");
+            }
+        }
+        return new CommandResult.TopicChanged(created.topic(), warnings);
+    }
+    /**
+     * Waits up to 2 s for this broker to learn of a topic and its leaders, and returns whether it did. A front end
+     * calls this after forwarding a topic creation, since its client is about to use the topic here.
+     */
+    public CompletableFuture<Boolean> awaitTopic(String name) {
+        return visibility.awaitTopic(name);
+    }
+    /** @param awaitLeaders as for {@link #createTopic} */
+    public CompletableFuture<TopicImage> addPartitions(
+            RequestContext context, ControllerCommand.AddPartitions command, boolean awaitLeaders) {
+        return accessControl.audited(
+                context,
+                "AddPartitions",
+                AclOperation.ALTER,
+                Resource.topic(command.name()),
+                () -> changeTopic(context, command, awaitLeaders).thenApply(CommandResult.TopicChanged::topic));
+    }
+    /** Sets or resets configuration overrides, and returns the resulting topic. */
+    public CompletableFuture<TopicImage> alterTopic(RequestContext context, ControllerCommand.AlterTopic command) {
+        return accessControl.audited(
+                context,
+                "AlterTopic",
+                AclOperation.ALTER_CONFIGS,
+                Resource.topic(command.name()),
+                () -> checkJournal(command.set())
+                        .thenCompose(_ -> changeTopic(context, command, false))
+                        .thenApply(CommandResult.TopicChanged::topic));
+    }
+    /**
+     * Completes when the deletion is committed and the live brokers have applied it, or 2 s later. Until a broker has,
+     * it may acknowledge writes to the topic. Brokers remove their replicas afterwards.
+     */
+    public CompletableFuture<?> deleteTopic(RequestContext context, String name) {
+        return accessControl.audited(
+                context,
+                "DeleteTopic",
+                AclOperation.DELETE,
+                Resource.topic(name),
+                () -> controller
+                        .submit(context, new ControllerCommand.DeleteTopic(name), context.timeoutNanos())
+                        .thenCompose(_ -> propagation.await(context.timeoutNanos())));
+    }
+    /**
+     * Fails with {@code UNKNOWN_TOPIC} if the topic does not exist.
+     *
+     * @param allowStale read this broker's metadata instead of the active controller's
+     */
+    public CompletableFuture<TopicImage> describeTopic(RequestContext context, String name, boolean allowStale) {
+        CompletableFuture<MetadataImage> read = accessControl.ifAllowed(
+                context,
+                AclOperation.DESCRIBE,
+                Resource.topic(name),
+                () -> allowStale
+                        ? CompletableFuture.completedFuture(metadata.image())
+                        : controller.read(context.timeoutNanos()));
+        return read.thenCompose(image -> {
+            TopicImage topic = image.topic(name);
+            return topic == null
+                    ? Futures.failed(Failures.unknownTopic(name))
+                    : CompletableFuture.completedFuture(topic);
+        });
+    }
+    /** Like a stale {@link #describeTopic}, for a front end that reveals only the topic's options. */
+    public TopicImage describeConfigs(RequestContext context, String name) throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE_CONFIGS, Resource.topic(name));
+        TopicImage topic = metadata.image().topic(name);
+        if (topic == null) {
+            throw Failures.unknownTopic(name).toException();
+        }
+        return topic;
+    }
+
+    /** Returns this broker's default values of all topic options. */
+    public Map<String, String> topicDefaults(RequestContext context) throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE_CONFIGS, Resource.CLUSTER);
+        return defaults.defaultsFor(Map.of());
+    }
+
+    /** Returns the default values of the options that the topic does not override. */
+    public Map<String, String> defaultConfigs(TopicImage topic) {
+        return defaults.defaultsFor(topic.configs());
+    }
+    /**
+     * @param pageSize capped at 1,000, which is also the default for 0
+     * @param pageToken {@link TopicPage#nextPageToken} of the previous page; empty for the first page
+     */
+    public CompletableFuture<TopicPage> listTopics(
+            RequestContext context, int pageSize, String pageToken, boolean includeInternal) {
+        int size = pageSize <= 0 ? MAX_PAGE_SIZE : Math.min(pageSize, MAX_PAGE_SIZE);
+        return Futures.attempt(() -> listTopics(accessControl.of(context), size, pageToken, includeInternal));
+    }
+
+    private CompletableFuture<TopicPage> listTopics(
+            Access access, int size, String pageToken, boolean includeInternal) {
+        return controller.read(access.context().timeoutNanos()).thenApply(image -> {
+            // The token is the last name of the previous page, so paging is stable while topics change.
+            List<TopicImage> topics = image.topics().tailMap(pageToken, false).values().stream()
+                    .filter(topic -> includeInternal || !TopicName.isInternal(topic.name()))
+                    .filter(topic -> access.mayDescribeTopic(topic.name()))
+                    .limit(size + 1L)
+                    .toList();
+            return topics.size() <= size
+                    ? new TopicPage(topics, "")
+                    : new TopicPage(
+                            topics.subList(0, size), topics.get(size - 1).name());
+        });
+    }
+    /** Records a partition's target assignment. The partition's leader moves the replicas afterwards. */
+    public CompletableFuture<PartitionImage> reassignPartition(
+            RequestContext context, ControllerCommand.ReassignPartition command) {
+        return accessControl.audited(
+                context,
+                "ReassignPartition",
+                AclOperation.ALTER,
+                Resource.CLUSTER,
+                () -> controller
+                        .submit(context, command, context.timeoutNanos())
+                        .thenApply(result -> ((CommandResult.ReassignmentAccepted) result).partition()));
+    }
+    /**
+     * Transfers leadership and returns the new leader epoch. Served by the partition's leader.
+     *
+     * @param toBroker empty to let the leader choose
+     */
+    public CompletableFuture<Integer> transferLeadership(
+            RequestContext context, PartitionId partition, OptionalInt toBroker) {
+        return accessControl.audited(
+                context,
+                "TransferLeadership",
+                AclOperation.ALTER,
+                Resource.CLUSTER,
+                () -> partitions.serve(
+                        partition,
+                        (_, replica, onValue, onFailure) ->
+                                replica.transferLeadership(toBroker, onValue::accept, onFailure)));
+    }
+    /** Deletes the records before an offset and returns the new log start offset. Served by the partition's leader. */
+    public CompletableFuture<Long> deleteRecords(RequestContext context, PartitionId partition, long beforeOffset) {
+        return accessControl.audited(
+                context,
+                "DeleteRecords",
+                AclOperation.DELETE,
+                Resource.topic(partition.topic()),
+                () -> partitions.serve(
+                        partition,
+                        (_, replica, onValue, onFailure) ->
+                                replica.deleteRecords(beforeOffset, onValue::accept, onFailure)));
+    }
+
+    /** Fails if {@code max.message.bytes} allows batches that could not be stored. */
+    private CompletableFuture<?> checkJournal(Map<String, String> configs) {
+        long requestedBytes;
+        try {
+            requestedBytes = defaults.valueOf(TopicOption.MAX_MESSAGE_BYTES, configs);
+        } catch (IllegalArgumentException e) {
+            // The controller reports invalid values.
+            requestedBytes = 0;
+        }
+        return requestedBytes <= maxBatchBytes
+                ? CompletableFuture.completedFuture(configs)
+                : Futures.failed(Failure.of(
+                        ErrorReason.INVALID_CONFIG,
+                        "max.message.bytes: " + requestedBytes + " exceeds the " + maxBatchBytes
+                                + " bytes that the broker's journal holds; first raise journal.file.bytes on all brokers"
+                                + " to twice that value"));
+    }
+
+    private CompletableFuture<CommandResult.TopicChanged> changeTopic(
+            RequestContext context, ControllerCommand command, boolean awaitLeaders) {
+        CompletableFuture<CommandResult.TopicChanged> changed = controller
+                .submit(context, command, context.timeoutNanos())
+                .thenApply(CommandResult.TopicChanged.class::cast);
+        return awaitLeaders
+                ? changed.thenCompose(result -> visibility
+                        .awaitLeaders(result.topic(), context.timeoutNanos())
+                        .thenApply(_ -> result))
+                : changed;
+    }
+}

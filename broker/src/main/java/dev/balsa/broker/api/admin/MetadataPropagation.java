@@ -1,0 +1,68 @@
+package dev.balsa.broker.api.admin;
+
+import dev.balsa.broker.api.group.Peers;
+import dev.balsa.broker.api.Futures;
+
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
+
+/** Waits until the other live brokers have applied the metadata that this one has. Thread-safe. */
+public final class MetadataPropagation {
+    private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long POLL_INTERVAL_MS = 20;
+
+    private final int brokerId;
+    private final MetadataSource metadata;
+    private final IntPredicate isAlive;
+    private final Peers peers;
+    private final ScheduledExecutorService timer;
+    private final MonotonicClock clock;
+
+    public MetadataPropagation(
+            int brokerId,
+            MetadataSource metadata,
+            IntPredicate isAlive,
+            Peers peers,
+            ScheduledExecutorService timer,
+            MonotonicClock clock) {
+        this.brokerId = brokerId;
+        this.metadata = metadata;
+        this.isAlive = isAlive;
+        this.peers = peers;
+        this.timer = timer;
+        this.clock = clock;
+    }
+
+    /** Never fails: a broker that does not respond in time applies the change when it catches up. */
+    CompletableFuture<?> await(long timeoutNanos) {
+        MetadataImage image = metadata.image();
+        long deadlineNanos = clock.nanos() + Math.min(timeoutNanos / 2, MAX_WAIT_NANOS);
+        List<CompletableFuture<Boolean>> brokers = new ArrayList<>();
+        for (int id : image.brokers().keySet()) {
+            if (id != brokerId && isAlive.test(id)) {
+                brokers.add(new CompletableFuture<>());
+                poll(id, image.version(), deadlineNanos, brokers.getLast());
+            }
+        }
+        return Futures.all(brokers);
+    }
+
+    private void poll(int id, long version, long deadlineNanos, CompletableFuture<Boolean> applied) {
+        var _ = peers.metadataVersion(id, deadlineNanos - clock.nanos()).whenComplete((reached, _) -> {
+            boolean isApplied = reached != null && reached >= version;
+            if (isApplied || clock.nanos() - deadlineNanos >= 0 || timer.isShutdown()) {
+                applied.complete(isApplied);
+            } else {
+                var _ = timer.schedule(
+                        () -> poll(id, version, deadlineNanos, applied), POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
+            }
+        });
+    }
+}

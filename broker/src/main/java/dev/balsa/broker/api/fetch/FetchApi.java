@@ -1,0 +1,352 @@
+package dev.balsa.broker.api.fetch;
+
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.api.memory.FairExecutor;
+import dev.balsa.broker.api.routing.Forwarding;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.ResponseStream;
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.access.AccessWatch;
+import dev.balsa.broker.api.memory.MemoryAccount;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.Result;
+
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Quota;
+import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.fetch.Isolation;
+import dev.balsa.broker.partition.fetch.TimestampMatch;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Reads committed records and looks up offsets. */
+public final class FetchApi {
+    /** As many as a cluster can have. */
+    private static final int MAX_PARTITIONS = 20_000;
+
+    private static final int MAX_WAIT_MS = 30_000;
+    private static final int MAX_BYTES = 32 << 20;
+    private static final int DEFAULT_BYTES = 3 << 20;
+    private static final int DEFAULT_PARTITION_BYTES = 1 << 20;
+    private static final int MAX_SUBSCRIPTIONS = 10_000;
+    private static final long SUBSCRIBE_RETRY_MS = 1_000;
+    /** Time to read and respond, in addition to the long poll. */
+    private static final long GRACE_MS = 10_000;
+    /**
+     * @param maxBytes up to 32 MiB; 0 for 1 MiB
+     * @param leaderEpoch the only leader epoch in which to read, or 0 for any
+     * @param topicId the only topic of this name to read, or null for any
+     */
+    public record Partition(
+            PartitionId id,
+            long offset,
+            int maxBytes,
+            int leaderEpoch,
+            @Nullable UUID topicId) {
+        public Partition {
+            maxBytes = maxBytes == 0 ? DEFAULT_PARTITION_BYTES : maxBytes;
+        }
+
+        public Partition(PartitionId id, long offset, int maxBytes, int leaderEpoch) {
+            this(id, offset, maxBytes, leaderEpoch, null);
+        }
+    }
+    /**
+     * @param partitions 1 to 20,000 different ones, read in order
+     * @param maxWaitMs how long to wait for {@code minBytes}; up to 30,000
+     * @param maxBytes up to 32 MiB; 0 for 3 MiB. The first batch is returned even if it is larger.
+     * @param linearizable confirm leadership with a quorum first, instead of relying on the read lease
+     */
+    public record Request(
+            List<Partition> partitions,
+            int maxWaitMs,
+            int minBytes,
+            int maxBytes,
+            boolean linearizable,
+            Isolation isolation) {
+        public Request {
+            maxBytes = maxBytes == 0 ? DEFAULT_BYTES : maxBytes;
+        }
+        /** The timeout of the whole request, including the long poll. */
+        public long timeoutMs() {
+            return maxWaitMs + GRACE_MS;
+        }
+
+        Request withoutWait(List<Partition> others) {
+            return new Request(others, 0, minBytes, maxBytes, linearizable, isolation);
+        }
+
+        void validate() throws FailureException {
+            Failures.checkRange("the number of partitions", partitions.size(), 1, MAX_PARTITIONS);
+            Failures.checkRange("max_wait_ms", maxWaitMs, 0, MAX_WAIT_MS);
+            Failures.checkRange("min_bytes", minBytes, 0, MAX_BYTES);
+            Failures.checkRange("max_bytes", maxBytes, 0, MAX_BYTES);
+            for (Partition partition : partitions) {
+                Failures.checkRange("max_bytes of a partition", partition.maxBytes(), 0, MAX_BYTES);
+            }
+            Failures.checkDistinct(partitions.stream().map(Partition::id).toList());
+        }
+    }
+    /** The offset to look up. */
+    public enum OffsetKind {
+        /** The log start offset. */
+        EARLIEST,
+        /** The high watermark, or with {@code READ_COMMITTED} the last stable offset, confirmed by a quorum. */
+        LATEST,
+        /** The first offset at or after a timestamp; -1 if there is none. */
+        TIMESTAMP,
+        /** The client chose none; fails with {@code INVALID_REQUEST}. */
+        UNSPECIFIED
+    }
+    /**
+     * @param timestampMs epoch milliseconds, for {@link OffsetKind#TIMESTAMP}
+     * @param topicId the only topic of this name to search, or null for any
+     * @param isolation with {@code READ_COMMITTED}, a timestamp matches neither aborted records nor unstable ones
+     */
+    public record OffsetQuery(
+            PartitionId partition,
+            OffsetKind kind,
+            long timestampMs,
+            @Nullable UUID topicId,
+            Isolation isolation) {}
+    /**
+     * @param offset -1 if no record matches a timestamp
+     * @param match the record, if a {@link OffsetKind#TIMESTAMP} query found one
+     */
+    public record FoundOffset(long offset, Optional<TimestampMatch> match) {
+        static FoundOffset of(long offset) {
+            return new FoundOffset(offset, Optional.empty());
+        }
+
+        static FoundOffset of(Optional<TimestampMatch> match) {
+            return new FoundOffset(match.map(TimestampMatch::offset).orElse(-1L), match);
+        }
+    }
+    /**
+     * @param topicId the only topic of this name to read, or null for any
+     * @param offset the first offset; if empty, the log start offset or, with {@code fromLatest}, the high watermark
+     * @param untilEnd complete the stream at the high watermark as of the request
+     * @param isolation with {@code READ_COMMITTED}, the last stable offset takes the place of the high watermark
+     */
+    public record Subscribe(
+            PartitionId partition,
+            @Nullable UUID topicId,
+            OptionalLong offset,
+            boolean fromLatest,
+            boolean untilEnd,
+            Isolation isolation) {}
+    /** The front end's side of a subscription. Calls are never concurrent, and not on an event loop. */
+    public interface Subscriber {
+        /**
+         * Sends records, or if there are no batches a keep-alive with the next offset. The subscriber must release {@code records}.
+         *
+         * @param fromOffset the first offset to send; the first batch may start before it
+         * @return the offset from which the subscription continues, at least that after the last record sent; {@code fromOffset}
+         *     if there was no memory to send any
+         * @throws FailureException to fail the stream
+         */
+        long send(FetchedRecords records, long fromOffset) throws FailureException;
+    }
+
+    private final PartitionRouter router;
+    private final MonotonicClock clock;
+    private final FairExecutor responses;
+    private final TimeLookups timeLookups = new TimeLookups();
+    private final AtomicInteger subscriptions = new AtomicInteger();
+    private final AccessControl accessControl;
+    private final Quotas quotas;
+    /** @param executor runs subscribers; must not reject tasks */
+    public FetchApi(
+            PartitionRouter router,
+            MonotonicClock clock,
+            Executor executor,
+            AccessControl accessControl,
+            Quotas quotas) {
+        this.accessControl = accessControl;
+        this.quotas = quotas;
+        this.router = router;
+        this.clock = clock;
+        this.responses = new FairExecutor(executor);
+    }
+    /**
+     * Fetches from the partitions that this broker leads, long polling if they hold too little. Cancelling the
+     * request cancels the future.
+     *
+     * @return one result per partition, in order; the caller must release all {@link FetchedRecords}
+     * @throws FailureException {@code INVALID_REQUEST}
+     */
+    public CompletableFuture<List<Result<FetchedRecords>>> fetch(RequestContext context, Request request)
+            throws FailureException {
+        request.validate();
+        return AuthorizedFetch.start(accessControl, context, request, this::readLocally);
+    }
+
+    /** Like {@link #fetch(RequestContext, Request)}, but also reads the partitions that other brokers lead. */
+    public CompletableFuture<List<Result<FetchedRecords>>> fetch(
+            RequestContext context, Request request, RemotePartitions remote) throws FailureException {
+        request.validate();
+        return AuthorizedFetch.start(
+                accessControl, context, request, (attempt, allowed) -> read(attempt, allowed, remote));
+    }
+
+    private CompletableFuture<List<Result<FetchedRecords>>> readLocally(RequestContext context, Request request) {
+        return new DelayedFetch(router, clock, meter(context), context, request).start();
+    }
+
+    private Quotas.Meter meter(RequestContext context) {
+        return quotas.meter(context, Quota.Direction.FETCH);
+    }
+
+    private CompletableFuture<List<Result<FetchedRecords>>> read(
+            RequestContext context, Request request, RemotePartitions remote) {
+        Map<Integer, List<Integer>> indexesByLeader = new TreeMap<>();
+        for (int i = 0; i < request.partitions().size(); i++) {
+            int leaderId = remoteLeader(request.partitions().get(i).id()).orElse(ForwardedFetch.LOCAL);
+            indexesByLeader.computeIfAbsent(leaderId, _ -> new ArrayList<>()).add(i);
+        }
+        return indexesByLeader.size() == 1 && indexesByLeader.containsKey(ForwardedFetch.LOCAL)
+                ? readLocally(context, request)
+                : new ForwardedFetch(router, remote, clock, meter(context), context, request, indexesByLeader).start();
+    }
+
+    private OptionalInt remoteLeader(PartitionId partition) {
+        return router.route(partition) instanceof PartitionRouter.Target.Remote(LeaderAddress leader)
+                ? OptionalInt.of(leader.leaderId())
+                : OptionalInt.empty();
+    }
+
+    /**
+     * Streams one partition to the subscriber as records commit, until leadership is lost.
+     *
+     * @param remote reads the partition if another broker leads it
+     * @throws FailureException if the partition has no leader or this broker has too many subscriptions
+     */
+    public void subscribe(
+            RequestContext context,
+            Subscribe request,
+            ResponseStream stream,
+            Subscriber subscriber,
+            RemotePartitions remote)
+            throws FailureException {
+        Access access = accessControl.of(context);
+        AccessWatch.Check mayRead = current -> current.require(
+                AclOperation.READ, Resource.topic(request.partition().topic()));
+        mayRead.verify(access);
+        Executor executor = responses.forConnectionOf(context.memory());
+        OptionalInt leader = remoteLeader(request.partition());
+        if (leader.isPresent()) {
+            new ForwardedSubscription(this, router, remote, executor, context, request, stream, subscriber)
+                    .start(leader.getAsInt());
+            return;
+        }
+        PartitionReplica replica;
+        try {
+            replica = router.localLeader(request.partition());
+        } catch (FailureException e) {
+            throw PartitionSubscription.withPartition(e.failure(), request.partition());
+        }
+        Failure otherTopic = PartitionRouter.topicMismatch(replica, request.topicId());
+        if (otherTopic != null) {
+            throw PartitionSubscription.withPartition(otherTopic, request.partition());
+        }
+        if (subscriptions.incrementAndGet() > MAX_SUBSCRIPTIONS) {
+            subscriptions.decrementAndGet();
+            throw Failures.throttled(
+                            "this broker already has " + MAX_SUBSCRIPTIONS + " subscriptions; use fetch instead")
+                    .withRetryAfterMs(SUBSCRIBE_RETRY_MS)
+                    .toException();
+        }
+        new PartitionSubscription(
+                        router,
+                        clock,
+                        meter(context),
+                        executor,
+                        replica,
+                        context,
+                        stream,
+                        subscriber,
+                        subscriptions::decrementAndGet)
+                .start(request, onRevoked -> accessControl.watch(access, mayRead, onRevoked));
+    }
+    /**
+     * @param queries 1 to 40,000
+     * @param forwarding handles partitions led by other brokers; if null, they fail with {@code NOT_LEADER}
+     * @return one offset per query, in order
+     */
+    public CompletableFuture<List<Result<FoundOffset>>> listOffsets(
+            RequestContext context, List<OffsetQuery> queries, @Nullable Forwarding<FoundOffset> forwarding)
+            throws FailureException {
+        Access access = accessControl.of(context);
+        Failures.checkRange("the number of partitions", queries.size(), 1, 2 * MAX_PARTITIONS);
+        long timeoutNanos = context.timeoutNanos();
+        long deadlineNanos = clock.nanos() + timeoutNanos;
+        BooleanSupplier isAbandoned = () -> context.isCancelled() || clock.nanos() - deadlineNanos >= 0;
+        Object connection = context.memory().shares();
+        CompletableFuture<List<Result<FoundOffset>>> results = router.fanOut(
+                queries,
+                OffsetQuery::partition,
+                topic -> access.denial(AclOperation.DESCRIBE, Resource.topic(topic)),
+                forwarding,
+                timeoutNanos,
+                (query, replica, onValue, onFailure) -> {
+                    Failure otherTopic = PartitionRouter.topicMismatch(replica, query.topicId());
+                    if (otherTopic != null) {
+                        onFailure.accept(otherTopic);
+                        return;
+                    }
+                    switch (query.kind()) {
+                        case EARLIEST ->
+                            replica.bounds(
+                                    bounds -> onValue.accept(FoundOffset.of(bounds.logStartOffset())), onFailure);
+                        // A stale high watermark would let a consumer stop before an acknowledged record.
+                        case LATEST ->
+                            replica.awaitBarrier(
+                                    deadlineNanos,
+                                    () -> replica.bounds(
+                                            bounds ->
+                                                    onValue.accept(FoundOffset.of(bounds.endOffset(query.isolation()))),
+                                            onFailure),
+                                    onFailure);
+                        case TIMESTAMP ->
+                            timeLookups.submit(
+                                    connection,
+                                    new TimeLookups.Lookup(
+                                            replica,
+                                            query.timestampMs(),
+                                            query.isolation(),
+                                            isAbandoned,
+                                            match -> onValue.accept(FoundOffset.of(match)),
+                                            onFailure));
+                        case UNSPECIFIED ->
+                            onFailure.accept(
+                                    Failures.invalid("the query is empty; set earliest, latest or timestamp_ms"));
+                    }
+                });
+        context.onCancel(() -> timeLookups.purge(connection));
+        return results;
+    }
+    /** The error for a failed {@link MemoryAccount#reserveResponse}. */
+    public static Failure responseMemoryExhausted() {
+        return Failures.throttled(
+                "this broker or connection has too many unread responses; read them, or try again shortly");
+    }
+}

@@ -1,0 +1,131 @@
+package dev.balsa.broker.api.fetch;
+
+import dev.balsa.broker.partition.fetch.Isolation;
+import dev.balsa.broker.partition.fetch.OffsetBounds;
+import dev.balsa.broker.partition.fetch.ReadOutcome;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.log.entry.StoredEntries;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Committed batches of one partition. The buffers may be pooled: they stay valid until {@link #release}, so a
+ * front end can write them asynchronously. Buffers that are never released are garbage collected.
+ */
+public final class FetchedRecords {
+    /** Offsets from {@code firstOffset} to {@code endOffset}, exclusive, whose batches were omitted. */
+    public record Gap(long firstOffset, long endOffset) {}
+
+    private final ReadOutcome.Found found;
+    private final AtomicBoolean released = new AtomicBoolean();
+
+    FetchedRecords(ReadOutcome.Found found) {
+        this.found = found;
+    }
+
+    /**
+     * Wraps batches that another broker has read.
+     *
+     * @param nextOffset the offset to fetch next; raised to the end of the last batch, since older brokers do not report it
+     */
+    public static FetchedRecords of(List<ByteBuffer> batches, long nextOffset, OffsetBounds bounds) {
+        return new FetchedRecords(new ReadOutcome.Found(
+                batches,
+                batches.stream().mapToLong(ByteBuffer::remaining).sum(),
+                batches.isEmpty()
+                        ? nextOffset
+                        : Math.max(nextOffset, parse(batches.getLast()).nextOffset()),
+                0,
+                bounds.highWatermark(),
+                bounds.lastStableOffset(),
+                bounds.logStartOffset(),
+                bounds.leaderEpoch(),
+                StoredEntries.NONE));
+    }
+
+    private static RecordBatch parse(ByteBuffer batch) {
+        try {
+            return RecordBatch.of(batch);
+        } catch (InvalidBatchException e) {
+            throw new IllegalStateException("cannot parse a committed batch", e);
+        }
+    }
+
+    boolean endsLongPoll(long requestedOffset, Isolation isolation) {
+        return found.endsLongPoll(requestedOffset, isolation);
+    }
+
+    long sizeBytes() {
+        return found.sizeBytes();
+    }
+
+    /** Releases the batches, and returns the result of an empty read at the requested offset. */
+    FetchedRecords discardBatches(long offset) {
+        release();
+        return new FetchedRecords(found.withoutBatches(offset));
+    }
+
+    /**
+     * Whole RecordBatch v2 batches in offset order, not to be modified. The first may start before the fetch offset.
+     */
+    public List<ByteBuffer> batches() {
+        return found.batches();
+    }
+    /**
+     * Returns where aborted batches were omitted, in offset order. A front end whose clients learn their position from the
+     * batches alone must represent the gaps somehow.
+     *
+     * @param fromOffset the offset that was requested
+     */
+    public List<Gap> gaps(long fromOffset) {
+        List<Gap> gaps = new ArrayList<>();
+        long offset = fromOffset;
+        for (ByteBuffer bytes : batches()) {
+            RecordBatch batch = parse(bytes);
+            if (batch.baseOffset() > offset) {
+                gaps.add(new Gap(offset, batch.baseOffset()));
+            }
+            offset = batch.nextOffset();
+        }
+        if (nextOffset() > offset) {
+            gaps.add(new Gap(offset, nextOffset()));
+        }
+        return gaps;
+    }
+
+    /** The offset after the last batch, or the requested offset if there is none. */
+    public long endOfBatches(long fromOffset) {
+        return batches().isEmpty() ? fromOffset : parse(batches().getLast()).nextOffset();
+    }
+
+    /** The offset to fetch next: after the last batch, and after any aborted ones that the read has passed. */
+    public long nextOffset() {
+        return found.nextOffset();
+    }
+
+    public long highWatermark() {
+        return found.highWatermark();
+    }
+
+    /** The first offset of the oldest open transaction, or the high watermark; at least the log start offset. */
+    public long lastStableOffset() {
+        return found.lastStableOffset();
+    }
+
+    public long logStartOffset() {
+        return found.logStartOffset();
+    }
+
+    public int leaderEpoch() {
+        return found.leaderEpoch();
+    }
+    /** Returns the buffers to their pool. Idempotent and thread-safe. */
+    public void release() {
+        if (released.compareAndSet(false, true)) {
+            found.memory().close();
+        }
+    }
+}

@@ -1,0 +1,106 @@
+package dev.balsa.broker.api.group;
+
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.RequestContext;
+
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.host.CoordinatorReply;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Kafka's classic group protocol, in which the group's leader computes the assignment. Such groups share their offsets
+ * and administration with the others; see {@link GroupApi}, also for the common parameters and errors.
+ *
+ * <p>A join or sync may wait for other members for as long as the rebalance timeout. The member's session is renewed
+ * meanwhile, unless the request is cancelled.
+ */
+public final class ClassicGroupApi {
+    private final GroupRouter router;
+    private final MetadataSource metadata;
+    private final MonotonicClock clock;
+    private final AccessControl accessControl;
+
+    public ClassicGroupApi(
+            GroupRouter router, MetadataSource metadata, MonotonicClock clock, AccessControl accessControl) {
+        this.accessControl = accessControl;
+        this.router = router;
+        this.metadata = metadata;
+        this.clock = clock;
+    }
+
+    /**
+     * Waits for the end of the join phase.
+     *
+     * @return the group in the member's generation; empty if the client must repeat its join with the offered id
+     * @throws FailureException {@code UNSUPPORTED_VERSION} below feature level 7
+     */
+    public CompletableFuture<Optional<Group>> join(RequestContext context, GroupRequest.ClassicJoin join, int sizeBytes)
+            throws FailureException {
+        accessControl.of(context).require(AclOperation.READ, Resource.group(join.group()));
+        checkFeatureLevel();
+        return await(context, join, sizeBytes).thenApply(reply -> Optional.ofNullable(reply.group()));
+    }
+
+    /** Waits for the leader's assignment, and returns the stable group. */
+    public CompletableFuture<Group> sync(RequestContext context, GroupRequest.ClassicSync sync, int sizeBytes)
+            throws FailureException {
+        accessControl.of(context).require(AclOperation.READ, Resource.group(sync.group()));
+        return await(context, sync, sizeBytes)
+                .thenApply(reply -> Objects.requireNonNull(reply.group(), "sync response without a group"));
+    }
+
+    public CompletableFuture<?> heartbeat(
+            RequestContext context, GroupRequest.ClassicHeartbeat heartbeat, int sizeBytes) throws FailureException {
+        accessControl.of(context).require(AclOperation.READ, Resource.group(heartbeat.group()));
+        return router.submitInOrder(context, heartbeat, sizeBytes, clock.nanos() + context.timeoutNanos());
+    }
+
+    /** Removes a member from a group of either type. The cause is truncated to 249 characters. */
+    public CompletableFuture<?> remove(RequestContext context, GroupRequest.RemoveMember remove, int sizeBytes)
+            throws FailureException {
+        accessControl.of(context).require(AclOperation.READ, Resource.group(remove.group()));
+        GroupRequest truncated = new GroupRequest.RemoveMember(
+                remove.group(), remove.memberId(), remove.instanceId(), GroupApi.truncate(remove.cause()));
+        return router.submit(truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
+    }
+
+    private CompletableFuture<CoordinatorReply> await(RequestContext context, GroupRequest request, int sizeBytes)
+            throws FailureException {
+        long deadlineNanos = clock.nanos() + context.timeoutNanos();
+        return router.route(request.group(), coordinator -> {
+            CompletableFuture<CoordinatorReply> reply =
+                    coordinator.submit(request, context.sequence(), sizeBytes, 0, deadlineNanos);
+            context.onCancel(() -> reply.cancel(false));
+            return reply;
+        });
+    }
+
+    private void checkFeatureLevel() throws FailureException {
+        MetadataImage image = metadata.image();
+        if (image.brokers().isEmpty()) {
+            throw Failures.noLeader("this broker has not received the cluster metadata yet")
+                    .toException();
+        }
+        if (image.featureLevel() < FeatureLevel.KAFKA) {
+            throw Failure.of(
+                            ErrorReason.UNSUPPORTED_VERSION,
+                            "classic groups need feature level " + FeatureLevel.KAFKA + " and the cluster is at "
+                                    + image.featureLevel()
+                                    + "; upgrade all brokers, then run `balsa cluster features --upgrade`")
+                    .toException();
+        }
+    }
+}

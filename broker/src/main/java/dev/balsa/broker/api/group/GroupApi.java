@@ -1,0 +1,327 @@
+package dev.balsa.broker.api.group;
+
+import dev.balsa.broker.api.Timeouts;
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.routing.CoordinatorLocation;
+import dev.balsa.broker.api.Futures;
+
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
+import dev.balsa.broker.coordinator.group.host.KnownTopics;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Consumer group membership and inspection. Methods that name a group throw {@code INVALID_GROUP_ID} for an
+ * invalid name. A {@code sizeBytes} parameter is the encoded size of the request, which counts against the
+ * coordinator's queue limit.
+ */
+public final class GroupApi {
+    private static final int MAX_WAIT_MS = 30_000;
+    private static final int MAX_PAGE_SIZE = 1_000;
+    private static final int MAX_CAUSE_CHARS = 249;
+    /** Whether a group has members, and whether they all own their target assignment. */
+    public enum State {
+        EMPTY,
+        STABLE,
+        RECONCILING;
+
+        public static State of(Group group) {
+            if (group.members().isEmpty()) {
+                return EMPTY;
+            }
+            return group.isReconciled() ? STABLE : RECONCILING;
+        }
+    }
+    /** @param sinceHeartbeatMs the time since each member's last heartbeat, by member id */
+    public record Description(Group group, LeaderAddress coordinator, Map<String, Long> sinceHeartbeatMs) {
+        /** The members, sorted by id. */
+        public List<Member> members() {
+            List<Member> members = new ArrayList<>();
+            for (Map.Entry<String, Member> entry : group.members().entrySet()) {
+                members.add(entry.getValue());
+            }
+            return members;
+        }
+    }
+    /**
+     * @param states the states to include
+     * @param pageSize capped at 1,000, which is also the default for 0
+     * @param pageToken {@link Page#nextPageToken} of the previous page; empty for the first page
+     */
+    public record ListQuery(Set<State> states, int pageSize, String pageToken) {
+        public ListQuery {
+            pageSize = pageSize <= 0 ? MAX_PAGE_SIZE : Math.min(pageSize, MAX_PAGE_SIZE);
+        }
+    }
+
+    /** @param protocolType empty unless the group is a classic one */
+    public record Listing(String group, State state, int members, int coordinatorId, String protocolType) {}
+    /**
+     * @param groups sorted by name
+     * @param unreachablePartitions partitions of the group topic whose groups are missing from this page
+     * @param nextPageToken empty on the last page
+     */
+    public record Page(List<Listing> groups, List<Integer> unreachablePartitions, String nextPageToken) {}
+
+    private final GroupRouter router;
+    private final KnownTopics topics;
+    private final Peers peers;
+    private final MonotonicClock clock;
+    private final AccessControl accessControl;
+
+    public GroupApi(
+            GroupRouter router, KnownTopics topics, Peers peers, MonotonicClock clock, AccessControl accessControl) {
+        this.accessControl = accessControl;
+        this.router = router;
+        this.topics = topics;
+        this.peers = peers;
+        this.clock = clock;
+    }
+    /** Resolves a topic id from an assignment. Returns an empty string if the topic has been deleted. */
+    public String topicName(UUID topicId) {
+        TopicCatalog.Topic topic = topics.catalog().byId(topicId);
+        return topic == null ? "" : topic.name();
+    }
+
+    /** Like {@link #topicName}, but also returns an empty string for the topics that the principal may not describe. */
+    public Function<UUID, String> visibleTopicNames(RequestContext context) throws FailureException {
+        Access access = accessControl.of(context);
+        return id -> {
+            String name = topicName(id);
+            return access.mayDescribeTopic(name) ? name : "";
+        };
+    }
+
+    /**
+     * Checks a topic that a request gives by both name and id.
+     *
+     * @param given the name in the request; may be empty
+     * @param actual the name of the topic with that id; empty if there is none
+     * @throws FailureException {@code INVALID_REQUEST} if they differ
+     */
+    public static void checkSameTopic(String given, String actual, UUID id) throws FailureException {
+        if (!given.isEmpty() && !actual.isEmpty() && !given.equals(actual)) {
+            // The actual name is omitted, since the principal may have no right to describe that topic.
+            throw Failures.invalid("topic id " + id + " belongs to another topic than " + TopicName.quoted(given)
+                            + "; use the id from the metadata, or omit it")
+                    .toException();
+        }
+    }
+
+    /** Finds the group's coordinator. Any broker serves this request. */
+    public CompletableFuture<CoordinatorLocation> findCoordinator(RequestContext context, String group)
+            throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE, Resource.group(group));
+        return router.find(group);
+    }
+    /**
+     * Joins the group or renews a session, and returns the member with its current assignment.
+     *
+     * @param maxWaitMs how long to long poll for a new assignment; clamped to 0..30,000
+     */
+    public CompletableFuture<Member> heartbeat(
+            RequestContext context, GroupRequest.Heartbeat heartbeat, int maxWaitMs, int sizeBytes)
+            throws FailureException {
+        Access access = accessControl.of(context);
+        GroupRequest.Heartbeat authorized = authorize(access, heartbeat);
+        long timeoutNanos = context.timeoutNanos(heartbeatTimeoutMs(maxWaitMs));
+        long deadlineNanos = clock.nanos() + timeoutNanos;
+        int waitMs = Math.clamp(maxWaitMs, 0, Math.clamp(TimeUnit.NANOSECONDS.toMillis(timeoutNanos), 1, MAX_WAIT_MS));
+        return router.route(
+                        heartbeat.group(),
+                        coordinator ->
+                                coordinator.submit(authorized, context.sequence(), sizeBytes, waitMs, deadlineNanos))
+                .thenCompose(reply -> Futures.attempt(() -> {
+                    Member member = Objects.requireNonNull(reply.member(), "heartbeat response without a member");
+                    // The request omits an unchanged subscription, and the ACLs may have changed during the long poll.
+                    requireStoredSubscription(accessControl.of(context), heartbeat.group(), member);
+                    return CompletableFuture.completedFuture(member);
+                }));
+    }
+
+    /** Returns the heartbeat with its pattern, if any, limited to the topics that the principal may describe. */
+    private static GroupRequest.Heartbeat authorize(Access access, GroupRequest.Heartbeat heartbeat)
+            throws FailureException {
+        Subscription subscription = Objects.requireNonNullElse(heartbeat.subscription(), Subscription.NONE);
+        access.require(AclOperation.READ, Resource.group(heartbeat.group()));
+        for (String topic : subscription.topics()) {
+            access.require(AclOperation.DESCRIBE, Resource.topic(topic));
+        }
+        return access.isRestricted() && !subscription.pattern().isEmpty()
+                ? heartbeat.withSubscription(subscription.seenBy(new Subscription.Viewer(
+                        access.context().principal().name(), access.context().clientHost())))
+                : heartbeat;
+    }
+
+    /** The member may be another principal's, so a denial must not name its topics. */
+    private static void requireStoredSubscription(Access access, String group, Member member) throws FailureException {
+        access.require(AclOperation.READ, Resource.group(group));
+        for (String topic : member.profile().subscription().topics()) {
+            Failure denial = access.denialOfUnnamed(
+                    AclOperation.DESCRIBE, Resource.topic(topic), "a topic of the member's subscription");
+            if (denial != null) {
+                throw denial.toException();
+            }
+        }
+    }
+
+    /** The timeout of a heartbeat, including its long poll. */
+    public static long heartbeatTimeoutMs(int maxWaitMs) {
+        return Timeouts.DEFAULT_MS + Math.clamp(maxWaitMs, 0, MAX_WAIT_MS);
+    }
+    /** Removes a member. The cause is kept in the rebalance history, truncated to 249 characters. */
+    public CompletableFuture<?> leave(RequestContext context, GroupRequest.Leave leave, int sizeBytes)
+            throws FailureException {
+        accessControl.of(context).require(AclOperation.READ, Resource.group(leave.group()));
+        GroupRequest truncated = new GroupRequest.Leave(
+                leave.group(), leave.memberId(), leave.memberEpoch(), leave.keepPartitions(), truncate(leave.cause()));
+        return router.submitInOrder(context, truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
+    }
+    /** Deletes an empty group and its offsets. Fails with {@code UNSTABLE_OFFSET} while it has pending offsets. */
+    public CompletableFuture<?> delete(RequestContext context, String group) throws FailureException {
+        accessControl.of(context).requireAndAudit("DeleteGroup", AclOperation.DELETE, Resource.group(group));
+        return router.submit(
+                new GroupRequest.RemoveGroup(group),
+                pending -> pending.of(group).isEmpty(),
+                group.length(),
+                clock.nanos() + context.timeoutNanos());
+    }
+    /** Reads a group linearizably. Fails with {@code UNKNOWN_GROUP} if it does not exist. */
+    public CompletableFuture<Description> describe(RequestContext context, String group) throws FailureException {
+        Access access = accessControl.of(context);
+        access.require(AclOperation.DESCRIBE, Resource.group(group));
+        return router.read(
+                group,
+                clock.nanos() + context.timeoutNanos(),
+                (coordinator, snapshot) -> CompletableFuture.completedFuture(new Description(
+                        visibleTo(access, GroupRouter.existing(snapshot.state(), group)),
+                        router.leader(coordinator.partition()),
+                        snapshot.heartbeatAgeMs())));
+    }
+    /**
+     * Lists groups. Every coordinator returns its first groups after the page token, and these are merged by name.
+     *
+     * @param localOnly list only the groups that this broker coordinates
+     */
+    public CompletableFuture<Page> list(RequestContext context, ListQuery query, boolean localOnly) {
+        return Futures.attempt(() -> list(accessControl.of(context), query, localOnly));
+    }
+
+    private CompletableFuture<Page> list(Access access, ListQuery query, boolean localOnly) {
+        RequestContext context = access.context();
+        long timeoutNanos = context.timeoutNanos();
+        List<CompletableFuture<Page>> pages = new ArrayList<>();
+        SortedMap<Integer, List<Integer>> remote = new TreeMap<>();
+        for (int partition = 0; partition < router.partitions(); partition++) {
+            int leaderId = router.leader(partition).leaderId();
+            if (leaderId == router.brokerId()) {
+                pages.add(orUnreachable(
+                        router.readAll(partition, clock.nanos() + timeoutNanos, state -> page(access, state, query)),
+                        List.of(partition)));
+            } else if (!localOnly) {
+                remote.computeIfAbsent(leaderId, _ -> new ArrayList<>()).add(partition);
+            }
+        }
+        remote.forEach((leaderId, partitions) ->
+                pages.add(orUnreachable(peers.listGroups(context, leaderId, query, timeoutNanos), partitions)));
+        return Futures.all(pages).thenApply(all -> merge(all, query));
+    }
+
+    /** A description names the group's topics, so it is withheld as a whole, as in KIP-848. */
+    private Group visibleTo(Access access, Group group) throws FailureException {
+        Set<String> names = new TreeSet<>();
+        group.topics().keySet().forEach(id -> names.add(topicName(id)));
+        for (Map.Entry<String, Member> member : group.members().entrySet()) {
+            names.addAll(member.getValue().profile().subscription().topics());
+            // Partitions that are being revoked, or that a classic leader has assigned, may be of other topics.
+            Stream.of(member.getValue().target(), member.getValue().revoking().keySet())
+                    .flatMap(Set::stream)
+                    .forEach(partition -> names.add(topicName(partition.topicId())));
+        }
+        if (!names.stream().allMatch(name -> name.isEmpty() || access.mayDescribeTopic(name))) {
+            throw Failure.of(
+                            ErrorReason.TOPIC_AUTHORIZATION_FAILED,
+                            "group " + TopicName.quoted(group.name())
+                                    + " consumes topics that this principal may not describe; an administrator can allow it with `balsa acl add`")
+                    .toException();
+        }
+        return group;
+    }
+
+    private static CompletableFuture<Page> orUnreachable(CompletableFuture<Page> page, List<Integer> partitions) {
+        return page.exceptionally(_ -> new Page(List.of(), partitions, ""));
+    }
+
+    private Page page(Access access, GroupsState state, ListQuery query) {
+        List<Listing> groups = new ArrayList<>();
+        for (Group group : state.groups().values()) {
+            if (group.name().compareTo(query.pageToken()) > 0
+                    && query.states().contains(State.of(group))
+                    && access.allows(AclOperation.DESCRIBE, Resource.group(group.name()))) {
+                if (groups.size() == query.pageSize()) {
+                    return new Page(groups, List.of(), groups.getLast().group());
+                }
+                groups.add(new Listing(
+                        group.name(),
+                        State.of(group),
+                        group.members().size(),
+                        router.brokerId(),
+                        group.protocolType()));
+            }
+        }
+        return new Page(groups, List.of(), "");
+    }
+
+    private static Page merge(List<Page> pages, ListQuery query) {
+        SortedMap<String, Listing> byName = new TreeMap<>();
+        SortedSet<Integer> unreachable = new TreeSet<>();
+        boolean hasMore = false;
+        for (Page page : pages) {
+            page.groups().forEach(listing -> byName.put(listing.group(), listing));
+            unreachable.addAll(page.unreachablePartitions());
+            hasMore |= !page.nextPageToken().isEmpty();
+        }
+        List<Listing> groups = byName.values().stream().limit(query.pageSize()).toList();
+        hasMore |= groups.size() < byName.size();
+        return new Page(
+                groups,
+                List.copyOf(unreachable),
+                hasMore && !groups.isEmpty() ? groups.getLast().group() : "");
+    }
+
+    static String truncate(String cause) {
+        if (cause.length() <= MAX_CAUSE_CHARS) {
+            return cause;
+        }
+        boolean splitsPair = Character.isHighSurrogate(cause.charAt(MAX_CAUSE_CHARS - 1));
+        return cause.substring(0, splitsPair ? MAX_CAUSE_CHARS - 1 : MAX_CAUSE_CHARS);
+    }
+}

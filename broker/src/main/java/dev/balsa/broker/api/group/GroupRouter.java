@@ -1,0 +1,110 @@
+package dev.balsa.broker.api.group;
+
+import dev.balsa.broker.api.routing.KnownLeaders;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.routing.CoordinatorRouter;
+import dev.balsa.broker.api.routing.InternalTopic;
+
+import dev.balsa.broker.coordinator.group.decide.GroupName;
+import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.host.CoordinatorReply;
+import dev.balsa.broker.coordinator.group.host.Coordinators;
+import dev.balsa.broker.coordinator.group.host.GroupCoordinator;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.coordinator.group.state.PendingOffsets;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.TopicName;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Routes consumer group requests to their coordinator. Thread-safe. */
+public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
+    private final Executor executor;
+
+    /** @param executor processes the results of reads, which may take too long for an event loop */
+    public GroupRouter(
+            int brokerId, InternalTopic topic, KnownLeaders leaders, Coordinators coordinators, Executor executor) {
+        super("group", brokerId, topic, leaders, coordinators);
+        this.executor = executor;
+    }
+
+    @Override
+    void check(String group) throws FailureException {
+        GroupName.check(group);
+    }
+
+    CompletableFuture<CoordinatorReply> submit(GroupRequest request, int sizeBytes, long deadlineNanos)
+            throws FailureException {
+        return route(request.group(), coordinator -> coordinator.submit(request, sizeBytes, 0, deadlineNanos));
+    }
+
+    /** Submits a request of a member, with its {@link RequestContext#sequence}. */
+    CompletableFuture<CoordinatorReply> submitInOrder(
+            RequestContext client, GroupRequest request, int sizeBytes, long deadlineNanos) throws FailureException {
+        return route(
+                request.group(),
+                coordinator -> coordinator.submit(request, client.sequence(), sizeBytes, 0, deadlineNanos));
+    }
+
+    /** Submits a request after a brief wait for the markers that it depends on. */
+    CompletableFuture<CoordinatorReply> submit(
+            GroupRequest request, Predicate<PendingOffsets> isStable, int sizeBytes, long deadlineNanos)
+            throws FailureException {
+        return route(
+                request.group(),
+                coordinator -> coordinator
+                        .awaitMarkers(isStable, deadlineNanos)
+                        .thenCompose(_ -> coordinator.submit(request, sizeBytes, 0, deadlineNanos)));
+    }
+
+    /** Processes the result of a linearizable read, off the event loop. */
+    interface Reader<T> {
+        CompletableFuture<T> read(GroupCoordinator coordinator, GroupCoordinator.ReadResult snapshot)
+                throws FailureException;
+    }
+
+    <T> CompletableFuture<T> read(String group, long deadlineNanos, Reader<T> reader) throws FailureException {
+        return read(group, _ -> true, deadlineNanos, reader);
+    }
+
+    /** Reads after a brief wait for the markers that the result depends on. */
+    <T> CompletableFuture<T> read(
+            String group, Predicate<PendingOffsets> isStable, long deadlineNanos, Reader<T> reader)
+            throws FailureException {
+        return route(
+                group,
+                coordinator -> coordinator
+                        .awaitMarkers(isStable, deadlineNanos)
+                        .thenCompose(_ -> coordinator.read(group, deadlineNanos))
+                        .thenComposeAsync(
+                                snapshot -> {
+                                    try {
+                                        return reader.read(coordinator, snapshot);
+                                    } catch (FailureException e) {
+                                        return CompletableFuture.failedFuture(e);
+                                    }
+                                },
+                                executor));
+    }
+    /** Reads all groups of one partition of the group topic. */
+    <T> CompletableFuture<T> readAll(int partition, long deadlineNanos, Function<GroupsState, T> reader) {
+        return onReplica(partition, coordinator -> coordinator.read("", deadlineNanos))
+                .thenApplyAsync(snapshot -> reader.apply(snapshot.state()), executor);
+    }
+
+    static Group existing(GroupsState state, String name) throws FailureException {
+        Group group = state.group(name);
+        if (group == null) {
+            throw Failure.of(
+                            ErrorReason.UNKNOWN_GROUP,
+                            "there is no group " + TopicName.quoted(name) + "; list the existing groups")
+                    .toException();
+        }
+        return group;
+    }
+}

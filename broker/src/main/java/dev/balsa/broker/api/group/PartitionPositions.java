@@ -1,0 +1,139 @@
+package dev.balsa.broker.api.group;
+
+import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.api.fetch.TimeLookups;
+import dev.balsa.broker.api.routing.Forwarding;
+import dev.balsa.broker.api.Result;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.fetch.Isolation;
+import dev.balsa.broker.partition.fetch.OffsetBounds;
+import dev.balsa.broker.partition.fetch.ReadOutcome;
+import dev.balsa.broker.partition.fetch.ReadRequest;
+import dev.balsa.broker.partition.fetch.TimestampMatch;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** Linearizable offset lookups at partition leaders, for consumer lag and offset resets. Thread-safe. */
+public final class PartitionPositions {
+    /**
+     * @param ageFromOffset also find the age of the batch at this offset; ignored if {@code timestampMs} is present
+     * @param timestampMs also find the first offset at or after this time, in epoch milliseconds
+     */
+    public record Query(PartitionId partition, OptionalLong ageFromOffset, OptionalLong timestampMs) {}
+    /**
+     * @param ageMs by the leader's wall clock; 0 if not requested or there is no such batch
+     * @param timestampOffset the high watermark if all records are older; 0 if not requested
+     */
+    public record Position(long logStartOffset, long highWatermark, long ageMs, long timestampOffset) {}
+
+    private final PartitionRouter router;
+    private final Peers peers;
+    private final InstantSource wallClock;
+    private final MonotonicClock clock;
+    /** All offset resets share one turn. */
+    private final TimeLookups timeLookups = new TimeLookups();
+
+    public PartitionPositions(PartitionRouter router, Peers peers, InstantSource wallClock, MonotonicClock clock) {
+        this.router = router;
+        this.peers = peers;
+        this.wallClock = wallClock;
+        this.clock = clock;
+    }
+    /** Returns one result per query, in order. Partitions led by other brokers fail with {@code NOT_LEADER}. */
+    public CompletableFuture<List<Result<Position>>> findLocal(List<Query> queries, long timeoutNanos) {
+        return fanOut(queries, null, timeoutNanos);
+    }
+    /** Returns one result per query, in order, asking other brokers where necessary. */
+    public CompletableFuture<List<Result<Position>>> find(List<Query> queries, long deadlineNanos) {
+        // Peers get a shorter timeout, so that a slow one fails only its own partitions.
+        Forwarding<Position> forwarding = (leaderId, indexes, nanos) ->
+                peers.positions(leaderId, indexes.stream().map(queries::get).toList(), nanos - nanos / 10);
+        return fanOut(queries, forwarding, Math.max(TimeUnit.MILLISECONDS.toNanos(1), deadlineNanos - clock.nanos()));
+    }
+
+    private CompletableFuture<List<Result<Position>>> fanOut(
+            List<Query> queries, @Nullable Forwarding<Position> forwarding, long timeoutNanos) {
+        long deadlineNanos = clock.nanos() + timeoutNanos;
+        return router.fanOut(
+                queries,
+                Query::partition,
+                forwarding,
+                timeoutNanos,
+                (query, replica, onValue, onFailure) -> replica.awaitBarrier(
+                        deadlineNanos,
+                        () -> replica.bounds(
+                                bounds -> lookUp(query, replica, bounds, deadlineNanos, onValue, onFailure), onFailure),
+                        onFailure));
+    }
+
+    private void lookUp(
+            Query query,
+            PartitionReplica replica,
+            OffsetBounds bounds,
+            long deadlineNanos,
+            Consumer<Position> onValue,
+            Consumer<Failure> onFailure) {
+        long start = bounds.logStartOffset();
+        long end = bounds.highWatermark();
+        long ageOffset = Math.max(query.ageFromOffset().orElse(end), start);
+        if (query.timestampMs().isPresent()) {
+            timeLookups.submit(
+                    this,
+                    new TimeLookups.Lookup(
+                            replica,
+                            query.timestampMs().getAsLong(),
+                            Isolation.READ_UNCOMMITTED,
+                            () -> clock.nanos() - deadlineNanos >= 0,
+                            match -> onValue.accept(new Position(
+                                    start,
+                                    end,
+                                    0,
+                                    match.map(TimestampMatch::offset).orElse(end))),
+                            onFailure));
+        } else if (ageOffset >= end) {
+            onValue.accept(new Position(start, end, 0, 0));
+        } else {
+            readAge(replica, ageOffset, ageMs -> onValue.accept(new Position(start, end, ageMs, 0)), onFailure);
+        }
+    }
+
+    private void readAge(PartitionReplica replica, long offset, LongConsumer onValue, Consumer<Failure> onFailure) {
+        // A limit of one byte reads exactly one batch.
+        replica.read(new ReadRequest(offset, 1, true, 0, Isolation.READ_UNCOMMITTED, outcome -> {
+            switch (outcome) {
+                // The read has passed a gap at the end of the compacted prefix.
+                case ReadOutcome.Found found
+                when found.batches().isEmpty() && found.nextOffset() > offset ->
+                    readAge(replica, found.nextOffset(), onValue, onFailure);
+                case ReadOutcome.Found found -> onValue.accept(ageMs(found.batches()));
+                case ReadOutcome.Failed(Failure failure) -> onFailure.accept(failure);
+            }
+        }));
+    }
+
+    private long ageMs(List<ByteBuffer> batches) {
+        if (batches.isEmpty()) {
+            return 0;
+        }
+        try {
+            RecordBatch batch = RecordBatch.of(batches.getFirst());
+            long timestampMs = batch.hasLogAppendTime() ? batch.maxTimestampMs() : batch.baseTimestampMs();
+            return timestampMs < 0 ? 0 : Math.max(0, wallClock.millis() - timestampMs);
+        } catch (InvalidBatchException e) {
+            throw new IllegalStateException("cannot parse a committed batch", e);
+        }
+    }
+}

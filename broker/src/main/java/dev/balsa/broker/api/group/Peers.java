@@ -1,0 +1,22 @@
+package dev.balsa.broker.api.group;
+
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.Result;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Queries to other brokers, for requests that gather data from the whole cluster. Thread-safe and non-blocking.
+ */
+public interface Peers {
+    /** Calls {@link PartitionPositions#findLocal} on another broker. */
+    CompletableFuture<List<Result<PartitionPositions.Position>>> positions(
+            int brokerId, List<PartitionPositions.Query> queries, long timeoutNanos);
+    /** Lists the groups that another broker coordinates. */
+    CompletableFuture<GroupApi.Page> listGroups(
+            RequestContext client, int brokerId, GroupApi.ListQuery query, long timeoutNanos);
+
+    /** Returns the index up to which another broker has applied the metadata log. */
+    CompletableFuture<Long> metadataVersion(int brokerId, long timeoutNanos);
+}

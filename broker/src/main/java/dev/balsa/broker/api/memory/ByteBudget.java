@@ -1,0 +1,97 @@
+package dev.balsa.broker.api.memory;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * A broker-wide memory limit, shared fairly between connections. Thread-safe.
+ *
+ * <p>A connection that already uses memory may acquire more only if at least its new total remains free. One
+ * connection thus gets at most half, and n greedy ones leave 1/(n+1). A connection that uses nothing may acquire
+ * all that is free.
+ */
+public final class ByteBudget {
+    /** One connection's usage of a budget. */
+    public static final class Share {
+        private final AtomicLong usedBytes = new AtomicLong();
+
+        public long usedBytes() {
+            return usedBytes.get();
+        }
+    }
+
+    /** A failed acquisition counts as a shortage if it would leave less than 1/6 of the limit. */
+    private static final int LOW_WATERMARK_DIVISOR = 6;
+
+    private final long limitBytes;
+    private final long reservedBytes;
+    private final AtomicLong usedBytes = new AtomicLong();
+    private volatile boolean shortage;
+
+    private ByteBudget(long limitBytes, long reservedBytes) {
+        this.limitBytes = limitBytes;
+        this.reservedBytes = reservedBytes;
+    }
+
+    /** Creates a budget for allocations that are all small relative to the limit. */
+    public static ByteBudget forSmallAllocations(long limitBytes) {
+        return new ByteBudget(limitBytes, 0);
+    }
+
+    /**
+     * Creates a budget that reserves a sixth for empty shares, so that small allocations cannot starve a large one.
+     */
+    public static ByteBudget forLargeAllocations(long limitBytes) {
+        return new ByteBudget(limitBytes, limitBytes / LOW_WATERMARK_DIVISOR);
+    }
+
+    /** Returns false, acquiring nothing, if the limit or the connection's fair share would be exceeded. */
+    public boolean tryAcquire(Share share, long bytes) {
+        // Check before adding, so that a hopeless attempt cannot make concurrent ones fail.
+        if (hasCapacity(usedBytes.get(), share.usedBytes.get(), bytes)) {
+            long used = usedBytes.addAndGet(bytes);
+            long own = share.usedBytes.addAndGet(bytes);
+            if (hasCapacity(used - bytes, own - bytes, bytes)) {
+                return true;
+            }
+            release(share, bytes);
+        }
+        if (limitBytes - usedBytes.get() - bytes < limitBytes / LOW_WATERMARK_DIVISOR) {
+            shortage = true;
+        }
+        return false;
+    }
+
+    private boolean hasCapacity(long used, long own, long more) {
+        long left = limitBytes - used - more;
+        return left >= 0 && (own == 0 || (own + more <= left && left >= reservedBytes));
+    }
+
+    public void release(Share share, long bytes) {
+        usedBytes.addAndGet(-bytes);
+        share.usedBytes.addAndGet(-bytes);
+    }
+
+    public long usedBytes() {
+        return usedBytes.get();
+    }
+
+    /** Whether the bytes fit without touching the last {@code keptBytes}. If not, that counts as a shortage. */
+    boolean fitsBefore(long keptBytes, long bytes) {
+        boolean fits = limitBytes - usedBytes.get() - bytes >= keptBytes;
+        if (!fits) {
+            shortage = true;
+        }
+        return fits;
+    }
+
+    public long limitBytes() {
+        return limitBytes;
+    }
+
+    /** Returns and clears whether an acquisition failed because memory was low. For a single polling thread. */
+    public boolean pollShortage() {
+        boolean result = shortage;
+        shortage = false;
+        return result;
+    }
+}

@@ -1,0 +1,114 @@
+package dev.balsa.broker.api.memory;
+
+import dev.balsa.broker.api.produce.ProduceApi;
+
+/** The memory reserved by one request or stream, charged to its connection's shares. Thread-safe. */
+public final class MemoryAccount implements AutoCloseable {
+    /** Calls that wait leave a part of the request budget to the others, however many of them there are. */
+    public enum Priority {
+        /** Writes, commits and administration. */
+        NORMAL(0),
+        /** Group heartbeats, which wait but must not be displaced by fetches. */
+        HEARTBEAT(1),
+        /** Fetches, subscriptions and watches. */
+        LONG_POLL(2);
+
+        private final int eighthsLeftFree;
+
+        Priority(int eighthsLeftFree) {
+            this.eighthsLeftFree = eighthsLeftFree;
+        }
+
+        private boolean admits(ByteBudget budget, long bytes) {
+            return this == NORMAL || budget.fitsBefore(budget.limitBytes() / 8 * eighthsLeftFree, bytes);
+        }
+    }
+
+    private final ClientMemory memory;
+    private final ClientMemory.Shares shares;
+    private long responseBytes;
+    private long requestBytes;
+    private Priority priority = Priority.NORMAL;
+    private boolean closed;
+    private Runnable onClose = () -> {};
+
+    public MemoryAccount(ClientMemory memory, ClientMemory.Shares shares) {
+        this.memory = memory;
+        this.shares = shares;
+    }
+
+    /** Identifies the connection. */
+    public ClientMemory.Shares shares() {
+        return shares;
+    }
+
+    /** Batches outlive a cancelled request, so {@link ProduceApi} charges this share directly. */
+    public ByteBudget.Share produceShare() {
+        return shares.produce();
+    }
+    /** Reserves memory for fetched records. Returns false if the budget is exhausted or the account is closed. */
+    public synchronized boolean reserveResponse(long bytes) {
+        boolean reserved = !closed && memory.responses().tryAcquire(shares.responses(), bytes);
+        responseBytes += reserved ? bytes : 0;
+        return reserved;
+    }
+
+    /**
+     * Raises the reservation for fetched records to a total, if it is lower. The total counts as one acquisition, so that
+     * a connection without other responses can use all free memory.
+     */
+    public synchronized boolean growResponseTo(long totalBytes) {
+        long heldBytes = responseBytes;
+        if (totalBytes <= heldBytes || reserveResponse(totalBytes - heldBytes)) {
+            return true;
+        }
+        releaseResponses();
+        boolean reserved = reserveResponse(totalBytes);
+        if (!reserved) {
+            reserveResponse(heldBytes);
+        }
+        return reserved;
+    }
+
+    public synchronized void releaseResponses() {
+        memory.responses().release(shares.responses(), responseBytes);
+        responseBytes = 0;
+    }
+
+    /** Applies to later calls of {@link #reserve}. */
+    public synchronized void setPriority(Priority priority) {
+        this.priority = priority;
+    }
+
+    /** Reserves memory for request state. Returns false if the budget is exhausted or the account is closed. */
+    public synchronized boolean reserve(long bytes) {
+        boolean reserved = !closed
+                && priority.admits(memory.requests(), bytes)
+                && memory.requests().tryAcquire(shares.requests(), bytes);
+        requestBytes += reserved ? bytes : 0;
+        return reserved;
+    }
+    /** Releases memory obtained from {@link #reserve}. */
+    public synchronized void release(long bytes) {
+        if (!closed) {
+            memory.requests().release(shares.requests(), bytes);
+            requestBytes -= bytes;
+        }
+    }
+    /** Sets an action that frees other state of the request. It runs at once if the account is closed, and must not block. */
+    public synchronized void whenClosed(Runnable action) {
+        onClose = action;
+        if (closed) {
+            action.run();
+        }
+    }
+
+    /** Releases all reservations. Idempotent. */
+    @Override
+    public synchronized void close() {
+        releaseResponses();
+        release(requestBytes);
+        closed = true;
+        onClose.run();
+    }
+}

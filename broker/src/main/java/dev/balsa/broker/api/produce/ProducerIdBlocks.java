@@ -1,0 +1,103 @@
+package dev.balsa.broker.api.produce;
+
+import dev.balsa.broker.api.Futures;
+
+import dev.balsa.broker.replication.ControllerLink;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.raft.ReplicaId;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** Allocates producer ids from blocks reserved at the controller. A restart discards the rest of a block. */
+public final class ProducerIdBlocks implements ProducerIds {
+    private static final int MAX_WAITING = 10_000;
+
+    private record Waiter(LongConsumer onId, Consumer<Failure> onFailure) {}
+
+    private final ControllerLink controller;
+    private final ReplicaId self;
+    private final ArrayDeque<Waiter> waiting = new ArrayDeque<>();
+    private long nextId;
+    private long endId;
+    private boolean requestInFlight;
+
+    public ProducerIdBlocks(ControllerLink controller, ReplicaId self) {
+        this.controller = controller;
+        this.self = self;
+    }
+
+    @Override
+    public void next(LongConsumer onId, Consumer<Failure> onFailure) {
+        long id;
+        synchronized (this) {
+            if (nextId == endId) {
+                if (waiting.size() < MAX_WAITING) {
+                    waiting.add(new Waiter(onId, onFailure));
+                    id = -1;
+                } else {
+                    id = -2;
+                }
+            } else {
+                id = nextId++;
+            }
+        }
+        if (id >= 0) {
+            onId.accept(id);
+        } else if (id == -1) {
+            requestBlock();
+        } else {
+            onFailure.accept(Failure.of(
+                            ErrorReason.THROTTLED,
+                            MAX_WAITING + " producers are waiting for an id; try again in a moment")
+                    .withRetryAfterMs(200));
+        }
+    }
+
+    private void requestBlock() {
+        synchronized (this) {
+            if (requestInFlight || waiting.isEmpty()) {
+                return;
+            }
+            requestInFlight = true;
+        }
+        var _ = controller.allocateProducerIds(self).whenComplete(this::onBlock);
+    }
+
+    private void onBlock(ControllerLink.@Nullable IdBlock block, @Nullable Throwable thrown) {
+        List<Waiter> served = new ArrayList<>();
+        long firstId;
+        synchronized (this) {
+            requestInFlight = false;
+            if (block != null) {
+                nextId = block.firstProducerId();
+                endId = nextId + block.count();
+            }
+            firstId = nextId;
+            while (!waiting.isEmpty() && (block == null || nextId < endId)) {
+                served.add(waiting.poll());
+                nextId += block == null ? 0 : 1;
+            }
+        }
+        for (int i = 0; i < served.size(); i++) {
+            if (block != null) {
+                served.get(i).onId().accept(firstId + i);
+            } else {
+                served.get(i).onFailure().accept(failure(thrown));
+            }
+        }
+        requestBlock();
+    }
+
+    private static Failure failure(@Nullable Throwable thrown) {
+        return Futures.cause(thrown) instanceof FailureException expected
+                ? expected.failure()
+                : Failure.of(ErrorReason.NO_LEADER, "the controller did not allocate producer ids; try again")
+                        .withRetryAfterMs(200);
+    }
+}

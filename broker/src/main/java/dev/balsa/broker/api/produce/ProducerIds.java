@@ -1,0 +1,30 @@
+package dev.balsa.broker.api.produce;
+
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.partition.produce.CheckedBatch;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/** Allocates producer ids that are unique over the lifetime of the cluster. Thread-safe and non-blocking. */
+public interface ProducerIds {
+    /** Calls exactly one of the callbacks, on any thread and possibly before returning. */
+    void next(LongConsumer onId, Consumer<Failure> onFailure);
+
+    /** Returns false only if the id was certainly never allocated. */
+    default boolean isIssued(long id) {
+        return true;
+    }
+
+    /** @throws FailureException {@code INVALID_RECORD} if the batch has a producer id that was never allocated */
+    default void check(CheckedBatch batch) throws FailureException {
+        if (batch.isIdempotent() && !isIssued(batch.producerId())) {
+            throw Failure.of(
+                            ErrorReason.INVALID_RECORD,
+                            "this cluster never issued producer id " + batch.producerId()
+                                    + "; obtain one with InitProducer, or use -1 for a batch that is not idempotent")
+                    .toException();
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package dev.balsa.broker.api.produce;
+
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/**
+ * Runs tasks one at a time, in order, on the submitting threads. A task submitted while another is running is
+ * queued and run by the thread that is already draining the queue, so submitting never blocks.
+ */
+final class SerialExecutor implements Executor {
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean draining = new AtomicBoolean();
+    private final Consumer<Throwable> onError;
+
+    SerialExecutor(Consumer<Throwable> onError) {
+        this.onError = onError;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        tasks.add(task);
+        // The loop picks up a task that was added between the last poll and the reset of the flag.
+        while (!tasks.isEmpty() && draining.compareAndSet(false, true)) {
+            try {
+                drain();
+            } finally {
+                draining.set(false);
+            }
+        }
+    }
+
+    private void drain() {
+        for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+            try {
+                task.run();
+            } catch (RuntimeException | Error e) {
+                onError.accept(e);
+            }
+        }
+    }
+}

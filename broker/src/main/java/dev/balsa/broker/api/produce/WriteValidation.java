@@ -1,0 +1,189 @@
+package dev.balsa.broker.api.produce;
+
+import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.api.memory.FairExecutor;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.RequestObserver;
+import dev.balsa.broker.api.Futures;
+
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.produce.Acks;
+import dev.balsa.broker.partition.produce.BatchValidator;
+import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.broker.partition.produce.ProduceOutcome;
+import dev.balsa.broker.partition.produce.ProducePath;
+import dev.balsa.broker.partition.produce.ProducePolicy;
+import dev.balsa.broker.partition.produce.ProduceWrite;
+import dev.balsa.broker.partition.produce.WallClock;
+import dev.balsa.broker.partition.produce.WritePipeline;
+import dev.balsa.broker.metadata.TransactionRegistrar;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates writes and hands them to their replicas in each caller's order. An uncompressed batch costs no more than
+ * receiving it and is validated at once; a compressed one is validated on a pool. Thread-safe.
+ */
+public final class WriteValidation {
+    /** A routed write that has not reached its replica yet. */
+    record Prepared(boolean isExpensive, BiConsumer<WritePipeline, Consumer<ProduceOutcome>> action) {
+        /** Starts the write after the earlier ones of the sequence. */
+        void start(TaskSequence sequence, WritePipeline pipeline, Consumer<ProduceOutcome> done) {
+            sequence.add(isExpensive, () -> action.accept(pipeline, done));
+        }
+    }
+
+    private final ProducerIds producerIds;
+    private final TransactionRegistrar registrar;
+    private final BatchValidator validator;
+    private final MonotonicClock clock;
+    private final FairExecutor pool;
+    private final RequestObserver observer;
+
+    /** @param pool decompresses; its queue holds one task per connection with unvalidated batches */
+    public WriteValidation(
+            ProducerIds producerIds,
+            TransactionRegistrar registrar,
+            WallClock wallClock,
+            MonotonicClock clock,
+            Executor pool,
+            RequestObserver observer) {
+        this.producerIds = producerIds;
+        this.registrar = registrar;
+        this.validator = new BatchValidator(wallClock);
+        this.clock = clock;
+        this.pool = new FairExecutor(pool);
+        this.observer = observer;
+    }
+
+    /** Creates the sequence for one request or session. */
+    TaskSequence newSequence(RequestContext context) {
+        return new TaskSequence(pool.forConnectionOf(context.memory()));
+    }
+
+    /** Returns null unless the request is transactional. */
+    @Nullable
+    RequestRegistration newRegistration(ProduceApi.Request request, PartitionRouter router, Access access) {
+        String transactionalId = request.transactionalId();
+        return transactionalId == null
+                ? null
+                : new RequestRegistration(
+                        registrar,
+                        router,
+                        transactionalId,
+                        request.writes().stream()
+                                .map(ProduceApi.Write::partition)
+                                .distinct()
+                                .filter(partition ->
+                                        access.allows(AclOperation.WRITE, Resource.topic(partition.topic())))
+                                .toList());
+    }
+
+    Prepared prepare(
+            ProduceApi.Write write,
+            PartitionReplica replica,
+            Acks acks,
+            long deadlineNanos,
+            @Nullable RequestRegistration registration) {
+        try {
+            ProducePolicy policy = replica.producePolicy();
+            RecordBatch batch = BatchValidator.parse(write.payload().batch(policy.maxBatchBytes()), policy);
+            if (!batch.isCompressed()) {
+                return accepted(validator.validate(batch, policy), write, replica, acks, deadlineNanos, registration);
+            }
+            return new Prepared(
+                    true,
+                    (pipeline, done) -> decompress(batch, policy, write, replica, acks, deadlineNanos, registration)
+                            .action()
+                            .accept(pipeline, done));
+        } catch (FailureException e) {
+            return rejected(replica, e.failure(), deadlineNanos);
+        }
+    }
+
+    private Prepared decompress(
+            RecordBatch batch,
+            ProducePolicy policy,
+            ProduceApi.Write write,
+            PartitionReplica replica,
+            Acks acks,
+            long deadlineNanos,
+            @Nullable RequestRegistration registration) {
+        if (clock.nanos() - deadlineNanos >= 0) {
+            return rejected(replica, ProducePath.throttled("the batch timed out before its validation"), deadlineNanos);
+        }
+        try {
+            return accepted(validator.validate(batch, policy), write, replica, acks, deadlineNanos, registration);
+        } catch (FailureException | RuntimeException e) {
+            return rejected(replica, Futures.failure(e), deadlineNanos);
+        }
+    }
+
+    private Prepared accepted(
+            CheckedBatch batch,
+            ProduceApi.Write write,
+            PartitionReplica replica,
+            Acks acks,
+            long deadlineNanos,
+            @Nullable RequestRegistration registration)
+            throws FailureException {
+        if (batch.isTransactional() != (registration != null)) {
+            throw Failure.of(
+                            ErrorReason.INVALID_RECORD,
+                            batch.isTransactional()
+                                    ? "the batch is transactional, but the request has no transactional_id; set it, or clear that attribute"
+                                    : "the request has a transactional_id, but the batch is not transactional; set that attribute and the producer fields")
+                    .toException();
+        }
+        producerIds.check(batch);
+        return new Prepared(
+                false,
+                (pipeline, done) -> replica.produce(new ProduceWrite(
+                        batch,
+                        acks,
+                        write.leaderEpoch(),
+                        deadlineNanos,
+                        pipeline,
+                        write.resume(),
+                        write.acceptsUnknownProducer(),
+                        registration == null ? null : registration.of(replica),
+                        observed(write, batch, acks, done))));
+    }
+
+    private Consumer<ProduceOutcome> observed(
+            ProduceApi.Write write, CheckedBatch batch, Acks acks, Consumer<ProduceOutcome> done) {
+        String topic = write.partition().topic();
+        int records = batch.recordCount();
+        int bytes = batch.sizeBytes();
+        long startNanos = clock.nanos();
+        return outcome -> {
+            if (outcome instanceof ProduceOutcome.Appended appended && !appended.duplicate()) {
+                observer.onProduced(topic, records, bytes, acks, clock.nanos() - startNanos);
+            }
+            done.accept(outcome);
+        };
+    }
+
+    /** The rejection goes through the replica's queue, so that it does not fail earlier writes. */
+    static Prepared rejected(PartitionReplica replica, Failure failure, long deadlineNanos) {
+        return new Prepared(false, (pipeline, done) -> replica.reject(pipeline, failure, deadlineNanos, done));
+    }
+
+    /** Rejects a write to a partition that this broker does not lead, or that the principal may not write to. */
+    static Prepared misrouted(Failure failure) {
+        return new Prepared(false, (pipeline, done) -> {
+            pipeline.fail();
+            done.accept(new ProduceOutcome.Rejected(failure));
+        });
+    }
+}

@@ -1,0 +1,64 @@
+package dev.balsa.broker.api.routing;
+
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.RequestContext;
+
+import dev.balsa.broker.controller.CommandReply;
+import dev.balsa.broker.controller.CommandResult;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.controller.MetadataGroup;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.Role;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Passes requests to the local controller, or redirects them to the active one. Thread-safe and non-blocking. */
+public final class ControllerRouter {
+    private final int brokerId;
+    private final MetadataGroup controller;
+    private final KnownLeaders leaders;
+    private final MonotonicClock clock;
+
+    public ControllerRouter(int brokerId, MetadataGroup controller, KnownLeaders leaders, MonotonicClock clock) {
+        this.brokerId = brokerId;
+        this.controller = controller;
+        this.leaders = leaders;
+        this.clock = clock;
+    }
+
+    public CompletableFuture<CommandResult> submit(RequestContext client, ControllerCommand command, long timeoutNanos) {
+        ControllerCommand conditional = AccessControl.onBehalfOf(client.principal(), command);
+        return route(() -> controller.submit(conditional, clock.nanos() + timeoutNanos))
+                .thenApply(CommandReply::result);
+    }
+    /** Reads the metadata linearizably. */
+    public CompletableFuture<MetadataImage> read(long timeoutNanos) {
+        return route(() -> controller.read(clock.nanos() + timeoutNanos));
+    }
+
+    /** Returns the ids of the committed voters of the metadata log, as this broker knows them. */
+    public List<Integer> voters() {
+        return controller.status().configuration().voters().stream()
+                .map(ReplicaId::brokerId)
+                .sorted()
+                .toList();
+    }
+
+    private <T> CompletableFuture<T> route(Supplier<CompletableFuture<T>> local) {
+        LeaderAddress leader = leaders.leader(GroupId.METADATA);
+        // If no other leader is known, the local replica serves the request or reports why it cannot.
+        if (controller.status().role() == Role.LEADER || !leader.isKnown() || leader.leaderId() == brokerId) {
+            return local.get();
+        }
+        String message = "broker " + leader.leaderId() + " is the active controller; send the request there";
+        return CompletableFuture.failedFuture(new RedirectException(
+                Failure.of(ErrorReason.NOT_LEADER, message).withLeader(leader)));
+    }
+}

@@ -1,0 +1,137 @@
+package dev.balsa.broker.api.routing;
+
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
+
+import dev.balsa.broker.coordinator.Coordinator;
+import dev.balsa.broker.coordinator.CoordinatorRegistry;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.PartitionId;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/**
+ * Routes requests to the coordinator of their key, creating the internal topic on first use. Thread-safe.
+ *
+ * @param <C> a local replica
+ */
+public abstract class CoordinatorRouter<C extends Coordinator> {
+    private final String subject;
+    private final int brokerId;
+    private final InternalTopic topic;
+    private final KnownLeaders leaders;
+    private final CoordinatorRegistry<C, ?> coordinators;
+
+    /** @param subject what a key names, for error messages */
+    public CoordinatorRouter(
+            String subject,
+            int brokerId,
+            InternalTopic topic,
+            KnownLeaders leaders,
+            CoordinatorRegistry<C, ?> coordinators) {
+        this.subject = subject;
+        this.brokerId = brokerId;
+        this.topic = topic;
+        this.leaders = leaders;
+        this.coordinators = coordinators;
+    }
+
+    /** @throws FailureException if requests for this key cannot be served */
+    abstract void check(String key) throws FailureException;
+
+    public final int brokerId() {
+        return brokerId;
+    }
+
+    /** The number of partitions of the internal topic, or 0 if this broker does not know the topic yet. */
+    public final int partitions() {
+        return topic.partitions();
+    }
+
+    public final CompletableFuture<CoordinatorLocation> find(String key) throws FailureException {
+        return locate(key)
+                .thenCompose(location ->
+                        location.leader().isKnown() ? CompletableFuture.completedFuture(location) : noCoordinator());
+    }
+
+    /** Runs the action if this broker coordinates the key. */
+    public final <T> CompletableFuture<T> route(String key, Function<C, CompletableFuture<T>> action) throws FailureException {
+        return locate(key).thenCompose(location -> {
+            LeaderAddress leader = location.leader();
+            C coordinator = coordinators.find(location.partition());
+            if (coordinator != null && (coordinator.view().leads() || leader.leaderId() == brokerId)) {
+                return action.apply(coordinator)
+                        .exceptionallyCompose(thrown -> Futures.failed(leaders.withEndpoint(Futures.failure(thrown))));
+            }
+            if (!leader.isKnown() || leader.leaderId() == brokerId) {
+                return noCoordinator();
+            }
+            String message = "broker " + leader.leaderId() + " coordinates the " + subject + "; send the request to "
+                    + leader.endpoint();
+            return CompletableFuture.failedFuture(new RedirectException(
+                    Failure.of(ErrorReason.NOT_COORDINATOR, message).withLeader(leader)));
+        });
+    }
+
+    /** Runs the action on the local replica of a partition, which may be a follower. */
+    public final <T> CompletableFuture<T> onReplica(int partition, Function<C, CompletableFuture<T>> action) {
+        C coordinator = coordinators.find(partition);
+        return coordinator == null ? noCoordinator() : action.apply(coordinator);
+    }
+
+    public final LeaderAddress leader(int partition) {
+        LeaderAddress known =
+                leaders.find(new PartitionId(topic.name(), partition)) instanceof LeaderLookup.Route.Known route
+                        ? route.leader()
+                        : LeaderAddress.UNKNOWN;
+        C coordinator = coordinators.find(partition);
+        if (coordinator == null) {
+            return known;
+        }
+        // The local replica learns of a new term before the leadership table does.
+        var view = coordinator.view();
+        return view.term() > known.leaderEpoch()
+                ? new LeaderAddress(view.leaderId(), leaders.endpoint(view.leaderId()), view.term())
+                : known;
+    }
+
+    /** The partitions that this broker is believed to lead. */
+    public final List<Integer> localPartitions() {
+        return IntStream.range(0, partitions())
+                .filter(partition -> leader(partition).leaderId() == brokerId)
+                .boxed()
+                .toList();
+    }
+
+    /** The other brokers that are believed to lead a partition. */
+    public final List<Integer> remoteLeaders() {
+        return IntStream.range(0, partitions())
+                .mapToObj(this::leader)
+                .filter(leader -> leader.isKnown() && leader.leaderId() != brokerId)
+                .map(LeaderAddress::leaderId)
+                .distinct()
+                .toList();
+    }
+
+    private CompletableFuture<CoordinatorLocation> locate(String key) throws FailureException {
+        check(key);
+        CompletableFuture<Boolean> created =
+                partitions() == 0 ? topic.ensure() : CompletableFuture.completedFuture(true);
+        return created.thenCompose(_ -> {
+            if (partitions() == 0) {
+                return noCoordinator();
+            }
+            int partition = Coordinator.partitionOf(key, partitions());
+            return CompletableFuture.completedFuture(new CoordinatorLocation(partition, leader(partition)));
+        });
+    }
+
+    private <T> CompletableFuture<T> noCoordinator() {
+        return Futures.failed(Failures.noLeader("the " + subject + " has no coordinator at the moment"));
+    }
+}

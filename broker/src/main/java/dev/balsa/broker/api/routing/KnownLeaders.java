@@ -1,0 +1,98 @@
+package dev.balsa.broker.api.routing;
+
+import dev.balsa.broker.replication.leadership.Leadership;
+import dev.balsa.broker.replication.leadership.LeadershipTable;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.raft.GroupId;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
+
+/** Resolves partitions to leaders by joining the metadata image with the leadership table. */
+public final class KnownLeaders implements LeaderLookup {
+    private final MetadataSource metadata;
+    private final LeadershipTable leaderships;
+    private final IntPredicate isDead;
+    private final IntPredicate isReachable;
+    private final Consumer<GroupId> onLeaderNeeded;
+
+    /**
+     * @param isDead tests a broker id; a dead broker is not returned as a leader even if no successor was elected
+     * @param isReachable tests a broker id, and notices a failure seconds before {@code isDead}
+     * @param onLeaderNeeded receives the groups without a reachable leader that a client has asked for
+     */
+    public KnownLeaders(
+            MetadataSource metadata,
+            LeadershipTable leaderships,
+            IntPredicate isDead,
+            IntPredicate isReachable,
+            Consumer<GroupId> onLeaderNeeded) {
+        this.isReachable = isReachable;
+        this.onLeaderNeeded = onLeaderNeeded;
+        this.isDead = isDead;
+        this.metadata = metadata;
+        this.leaderships = leaderships;
+    }
+
+    @Override
+    public Route find(PartitionId partition) {
+        TopicImage topic = metadata.image().topic(partition.topic());
+        if (topic == null) {
+            return new Route.UnknownTopic();
+        }
+        List<PartitionImage> partitions = topic.partitions();
+        if (partition.partition() < 0 || partition.partition() >= partitions.size()) {
+            return new Route.UnknownPartition(partitions.size());
+        }
+        GroupId group = partitions.get(partition.partition()).group();
+        return new Route.Known(group, leaderForClient(group));
+    }
+
+    /** Hastens the elections of the topic's partitions. Clients that know no leader only poll the metadata. */
+    public void onRequested(TopicImage topic) {
+        topic.partitions().forEach(partition -> leaderForClient(partition.group()));
+    }
+
+    private LeaderAddress leaderForClient(GroupId group) {
+        LeaderAddress leader = leader(group);
+        if (!leader.isKnown() || !isReachable.test(leader.leaderId())) {
+            onLeaderNeeded.accept(group);
+        }
+        return leader;
+    }
+
+    /** Whether this broker has a connection to the other. */
+    boolean isReachable(int brokerId) {
+        return isReachable.test(brokerId);
+    }
+
+    /** A number that grows after every change of a group's known leader, other than by its broker's death. */
+    public long version() {
+        return leaderships.version();
+    }
+
+    /** Returns the leader of any Raft group, including the metadata group. */
+    public LeaderAddress leader(GroupId group) {
+        Leadership leadership = leaderships.leadership(group);
+        if (leadership == null) {
+            return LeaderAddress.UNKNOWN;
+        }
+        if (isDead.test(leadership.brokerId())) {
+            return new LeaderAddress(LeaderAddress.UNKNOWN_ID, "", leadership.term());
+        }
+        return new LeaderAddress(leadership.brokerId(), endpoint(leadership.brokerId()), leadership.term());
+    }
+
+    @Override
+    public String endpoint(int brokerId) {
+        MetadataImage image = metadata.image();
+        BrokerRegistration broker = image.broker(brokerId);
+        return broker == null ? "" : broker.endpoint();
+    }
+}

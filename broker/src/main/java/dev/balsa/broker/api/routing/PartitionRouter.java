@@ -1,0 +1,247 @@
+package dev.balsa.broker.api.routing;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.RequestObserver;
+
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.ReplicaView;
+import dev.balsa.broker.partition.Replicas;
+import dev.balsa.raft.GroupId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Routes partition requests to the local replica or to the leader on another broker. Thread-safe. */
+public final class PartitionRouter {
+    public sealed interface Target {
+        /** The local replica is the leader, or was last known to be and reports the error itself. */
+        record Local(PartitionReplica replica) implements Target {}
+
+        record Remote(LeaderAddress leader) implements Target {}
+
+        record Unavailable(Failure failure) implements Target {}
+    }
+    /** Serves one item of a request on the local replica, and calls exactly one of the callbacks. */
+    interface LocalHandler<Q, T> {
+        void handle(Q item, PartitionReplica replica, Consumer<T> onValue, Consumer<Failure> onFailure);
+    }
+
+    private final int brokerId;
+    private final LeaderLookup lookup;
+    private final Replicas replicas;
+    private final RequestObserver observer;
+
+    public PartitionRouter(int brokerId, LeaderLookup lookup, Replicas replicas, RequestObserver observer) {
+        this.brokerId = brokerId;
+        this.lookup = lookup;
+        this.replicas = replicas;
+        this.observer = observer;
+    }
+
+    public RequestObserver observer() {
+        return observer;
+    }
+
+    public Target route(PartitionId partition) {
+        try {
+            TopicName.checkForUsers(partition.topic());
+        } catch (FailureException e) {
+            return new Target.Unavailable(e.failure());
+        }
+        PartitionReplica replica = replicas.find(partition);
+        if (replica != null && replica.view().leads()) {
+            return new Target.Local(replica);
+        }
+        return switch (lookup.find(partition)) {
+            case LeaderLookup.Route.UnknownTopic() -> new Target.Unavailable(unknownTopic(partition));
+            case LeaderLookup.Route.UnknownPartition(int partitions) ->
+                new Target.Unavailable(unknownPartition(partition, partitions));
+            case LeaderLookup.Route.Known known -> target(partition, latestLeader(known, replica), replica);
+        };
+    }
+
+    /** Returns the partition's Raft group, which differs if its topic is deleted and created again. */
+    public Optional<GroupId> group(PartitionId partition) {
+        return lookup.find(partition) instanceof LeaderLookup.Route.Known known
+                ? Optional.of(known.group())
+                : Optional.empty();
+    }
+
+    /** @throws FailureException unless the partition is routed to this broker */
+    public PartitionReplica localLeader(PartitionId partition) throws FailureException {
+        return switch (route(partition)) {
+            case Target.Local(PartitionReplica replica) -> replica;
+            case Target.Remote(LeaderAddress leader) -> throw new RedirectException(notLeader(partition, leader));
+            case Target.Unavailable(Failure failure) -> throw failure.toException();
+        };
+    }
+    /**
+     * Serves the local items of a request in order on the calling thread, and forwards the others with one request
+     * per leader.
+     *
+     * @return one result per item, in order
+     */
+    public <Q, T> CompletableFuture<List<Result<T>>> fanOut(
+            List<Q> items,
+            Function<Q, PartitionId> partitionOf,
+            @Nullable Forwarding<T> forwarding,
+            long timeoutNanos,
+            LocalHandler<Q, T> local) {
+        return fanOut(items, partitionOf, _ -> null, forwarding, timeoutNanos, local);
+    }
+
+    /** @param denial returns why the request may not use a topic, or null */
+    public <Q, T> CompletableFuture<List<Result<T>>> fanOut(
+            List<Q> items,
+            Function<Q, PartitionId> partitionOf,
+            Function<String, @Nullable Failure> denial,
+            @Nullable Forwarding<T> forwarding,
+            long timeoutNanos,
+            LocalHandler<Q, T> local) {
+        Function<PartitionId, Target> router = partition -> {
+            Failure denied = denial.apply(partition.topic());
+            return denied == null ? route(partition) : new Target.Unavailable(denied);
+        };
+        // Each partition is routed once, so that its writes take the same path and stay in order.
+        Map<PartitionId, Target> targets = new HashMap<>();
+        Map<Integer, List<Integer>> indexesByLeader = new LinkedHashMap<>();
+        List<CompletableFuture<Result<T>>> results = new ArrayList<>(items.size());
+        for (Q item : items) {
+            PartitionId partition = partitionOf.apply(item);
+            CompletableFuture<Result<T>> result = new CompletableFuture<>();
+            Consumer<Failure> fail = failure -> result.complete(failed(failure));
+            switch (targets.computeIfAbsent(partition, router)) {
+                case Target.Local(PartitionReplica replica) ->
+                    local.handle(item, replica, value -> result.complete(new Result.Ok<>(value)), fail);
+                case Target.Remote(LeaderAddress leader)
+                when forwarding == null -> fail.accept(notLeader(partition, leader));
+                case Target.Remote(LeaderAddress leader) ->
+                    indexesByLeader
+                            .computeIfAbsent(leader.leaderId(), _ -> new ArrayList<>())
+                            .add(results.size());
+                case Target.Unavailable(Failure failure) -> fail.accept(failure);
+            }
+            results.add(result);
+        }
+        if (forwarding != null) {
+            indexesByLeader.forEach((leaderId, indexes) -> merge(
+                    leaderId,
+                    forwarding.forward(leaderId, indexes, timeoutNanos),
+                    indexes.stream().map(results::get).toList()));
+        }
+        return Futures.all(results);
+    }
+    /** Serves a request for a single partition if it is routed to this broker. */
+    public <T> CompletableFuture<T> serve(PartitionId partition, LocalHandler<PartitionId, T> local) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        try {
+            local.handle(
+                    partition,
+                    localLeader(partition),
+                    result::complete,
+                    failure ->
+                            result.completeExceptionally(withEndpoint(failure).toException()));
+        } catch (FailureException e) {
+            result.completeExceptionally(e);
+        }
+        return result;
+    }
+
+    private <T> void merge(
+            int leaderId, CompletableFuture<List<Result<T>>> response, List<CompletableFuture<Result<T>>> results) {
+        var _ = response.whenComplete((remote, thrown) -> {
+            if (remote != null && remote.size() == results.size()) {
+                for (int i = 0; i < results.size(); i++) {
+                    results.get(i).complete(remote.get(i));
+                }
+                return;
+            }
+            Failure failure = remote == null
+                    ? Futures.failure(thrown)
+                    : Failure.of(
+                            ErrorReason.INTERNAL,
+                            "broker " + leaderId + " returned " + remote.size() + " of " + results.size()
+                                    + " results; the outcome is unknown");
+            results.forEach(result -> result.complete(failed(failure)));
+        });
+    }
+
+    public <T> Result<T> failed(Failure failure) {
+        return new Result.Failed<>(withEndpoint(failure));
+    }
+
+    public Failure withEndpoint(Failure failure) {
+        return lookup.withEndpoint(failure);
+    }
+    /** The local replica learns of a new term before the leadership table does. */
+    private LeaderAddress latestLeader(LeaderLookup.Route.Known known, @Nullable PartitionReplica replica) {
+        if (replica == null || !replica.group().equals(known.group())) {
+            return known.leader();
+        }
+        ReplicaView view = replica.view();
+        boolean newer = view.term() > known.leader().leaderEpoch()
+                || (view.term() == known.leader().leaderEpoch() && view.leaderId() != LeaderAddress.UNKNOWN_ID);
+        return newer
+                ? new LeaderAddress(view.leaderId(), lookup.endpoint(view.leaderId()), view.term())
+                : known.leader();
+    }
+
+    private Target target(PartitionId partition, LeaderAddress leader, @Nullable PartitionReplica replica) {
+        if (leader.leaderId() == brokerId && replica != null) {
+            return new Target.Local(replica);
+        }
+        if (!leader.isKnown() || leader.leaderId() == brokerId) {
+            return new Target.Unavailable(Failures.noLeader("no leader of " + partition + " is known at the moment"));
+        }
+        return new Target.Remote(leader);
+    }
+
+    private static Failure notLeader(PartitionId partition, LeaderAddress leader) {
+        return Failure.of(
+                        ErrorReason.NOT_LEADER,
+                        "broker " + leader.leaderId() + " leads " + partition + "; send the request there")
+                .withLeader(leader);
+    }
+
+    private static Failure unknownTopic(PartitionId partition) {
+        return Failure.of(
+                ErrorReason.UNKNOWN_TOPIC,
+                "there is no topic " + TopicName.quoted(partition.topic())
+                        + "; create it first, or wait a moment if it was created just now");
+    }
+
+    private static Failure unknownPartition(PartitionId partition, int partitions) {
+        return Failure.of(
+                        ErrorReason.UNKNOWN_PARTITION,
+                        "topic " + TopicName.quoted(partition.topic()) + " has partitions 0 to " + (partitions - 1)
+                                + ", not " + partition.partition())
+                .with("partitions", Integer.toString(partitions));
+    }
+
+    /** Returns {@code UNKNOWN_TOPIC} if the request names a topic id other than the replica's, and otherwise null. */
+    public static @Nullable Failure topicMismatch(PartitionReplica replica, @Nullable UUID topicId) {
+        return topicId == null || topicId.equals(replica.topicId())
+                ? null
+                : Failure.of(
+                        ErrorReason.UNKNOWN_TOPIC,
+                        "topic " + TopicName.quoted(replica.partition().topic()) + " has id " + replica.topicId()
+                                + ", not " + topicId
+                                + "; refresh the metadata, and discard the offsets of the deleted topic");
+    }
+}

@@ -1,0 +1,174 @@
+package dev.balsa.broker.api.transaction;
+
+import dev.balsa.broker.api.routing.Intermediaries;
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.routing.KnownLeaders;
+import dev.balsa.broker.api.Futures;
+
+import dev.balsa.broker.coordinator.group.host.Coordinators;
+import dev.balsa.broker.coordinator.transaction.MarkerSender;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.metadata.TransactionParticipant;
+import dev.balsa.raft.GroupId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+
+/**
+ * Routes transaction markers to the leaders of their participants, with one request per broker. Those that fail are
+ * sent once more through one of the {@link Intermediaries}. Thread-safe.
+ */
+public final class MarkerRouter implements MarkerSender {
+    /** Short, because a leader that is cut off does not respond, and its successor is elected within that time. */
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final int MAX_MARKERS_PER_REQUEST = 4_096;
+
+    private record Remote(Delivery delivery, CompletableFuture<Void> result) {}
+
+    private final int brokerId;
+    private final MetadataSource metadata;
+    private final KnownLeaders leaders;
+    private final Replicas replicas;
+    private final Coordinators groups;
+    private final TransactionPeers peers;
+    private final Intermediaries intermediaries;
+
+    public MarkerRouter(
+            int brokerId,
+            MetadataSource metadata,
+            KnownLeaders leaders,
+            Replicas replicas,
+            Coordinators groups,
+            TransactionPeers peers,
+            Intermediaries intermediaries) {
+        this.intermediaries = intermediaries;
+        this.brokerId = brokerId;
+        this.metadata = metadata;
+        this.leaders = leaders;
+        this.replicas = replicas;
+        this.groups = groups;
+        this.peers = peers;
+    }
+
+    @Override
+    public List<CompletableFuture<Void>> send(List<Delivery> deliveries) {
+        return route(deliveries, this::deliver);
+    }
+
+    /** Like {@link #send}, for a coordinator that cannot reach the leaders. Uses no further intermediary. */
+    public List<CompletableFuture<Void>> relay(List<Delivery> deliveries) {
+        return route(deliveries, (leaderId, remotes) -> finish(remotes, write(leaderId, remotes, false)));
+    }
+
+    /** @param sender completes the markers of another broker, or those without a known leader */
+    private List<CompletableFuture<Void>> route(List<Delivery> deliveries, BiConsumer<Integer, List<Remote>> sender) {
+        MetadataImage image = metadata.image();
+        List<CompletableFuture<Void>> results = new ArrayList<>(deliveries.size());
+        SortedMap<Integer, List<Remote>> byLeader = new TreeMap<>();
+        for (Delivery delivery : deliveries) {
+            GroupId participant = delivery.participant();
+            LeaderAddress leader = leaders.leader(participant);
+            if (isDeleted(image, participant)) {
+                results.add(CompletableFuture.completedFuture(null));
+            } else if (leader.leaderId() == brokerId) {
+                results.add(writeLocally(delivery));
+            } else {
+                Remote remote = new Remote(delivery, new CompletableFuture<>());
+                byLeader.computeIfAbsent(leader.leaderId(), _ -> new ArrayList<>())
+                        .add(remote);
+                results.add(remote.result());
+            }
+        }
+        byLeader.forEach((leaderId, remotes) -> {
+            for (int from = 0; from < remotes.size(); from += MAX_MARKERS_PER_REQUEST) {
+                sender.accept(
+                        leaderId, remotes.subList(from, Math.min(remotes.size(), from + MAX_MARKERS_PER_REQUEST)));
+            }
+        });
+        return results;
+    }
+
+    /** Group ids are allocated in order and never reused, so even stale metadata cannot mistake a new group. */
+    static boolean isDeleted(MetadataImage image, GroupId group) {
+        return group.value() < image.nextGroupId() && image.partition(group) == null;
+    }
+
+    private void deliver(int leaderId, List<Remote> remotes) {
+        OptionalInt via =
+                leaderId == LeaderAddress.UNKNOWN_ID ? OptionalInt.empty() : intermediaries.ifUnreachable(leaderId);
+        if (via.isPresent()) {
+            finish(remotes, write(via.getAsInt(), remotes, true));
+            return;
+        }
+        CompletableFuture<List<Optional<Failure>>> direct = write(leaderId, remotes, false);
+        var _ = direct.whenComplete((errors, _) -> {
+            List<Remote> failed = new ArrayList<>();
+            for (int i = 0; i < remotes.size(); i++) {
+                if (errors == null || errors.get(i).isPresent()) {
+                    failed.add(remotes.get(i));
+                } else {
+                    remotes.get(i).result().complete(null);
+                }
+            }
+            // A former leader that has responded can pass the markers on to a successor that this broker cannot hear.
+            OptionalInt other = failed.isEmpty()
+                    ? OptionalInt.empty()
+                    : intermediaries.next(errors == null ? leaderId : LeaderAddress.UNKNOWN_ID);
+            if (other.isPresent()) {
+                finish(failed, write(other.getAsInt(), failed, true));
+            } else {
+                finish(remotes, direct);
+            }
+        });
+    }
+
+    /** Returns the error of each marker, if any. Without a known leader, it tries the local replicas. */
+    private CompletableFuture<List<Optional<Failure>>> write(int targetId, List<Remote> remotes, boolean relay) {
+        List<Delivery> deliveries = remotes.stream().map(Remote::delivery).toList();
+        if (targetId != LeaderAddress.UNKNOWN_ID) {
+            return peers.writeMarkers(targetId, deliveries, relay, TIMEOUT_NANOS);
+        }
+        return Futures.all(deliveries.stream()
+                .map(delivery -> writeLocally(delivery)
+                        .handle((_, thrown) -> Optional.ofNullable(thrown).map(Futures::failure)))
+                .toList());
+    }
+
+    private static void finish(List<Remote> remotes, CompletableFuture<List<Optional<Failure>>> response) {
+        var _ = response.whenComplete((errors, thrown) -> {
+            for (int i = 0; i < remotes.size(); i++) {
+                CompletableFuture<Void> result = remotes.get(i).result();
+                if (errors == null) {
+                    result.completeExceptionally(Futures.cause(thrown));
+                } else if (errors.get(i).isPresent()) {
+                    result.completeExceptionally(errors.get(i).get().toException());
+                } else {
+                    result.complete(null);
+                }
+            }
+        });
+    }
+
+    /** Writes a marker if this broker leads its participant. The future completes once it is committed. */
+    public CompletableFuture<Void> writeLocally(Delivery delivery) {
+        TransactionParticipant participant = replicas.find(delivery.participant());
+        if (participant == null) {
+            participant = groups.find(delivery.participant());
+        }
+        return participant == null
+                ? Futures.failed(
+                        Failures.noLeader("broker " + brokerId + " has no replica of " + delivery.participant()))
+                : participant.writeMarker(delivery.marker());
+    }
+}

@@ -1,0 +1,110 @@
+package dev.balsa.broker.api.transaction;
+
+import dev.balsa.broker.api.routing.Intermediaries;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.routing.RedirectException;
+
+import dev.balsa.broker.coordinator.transaction.TransactionReply;
+import dev.balsa.broker.coordinator.transaction.TransactionRequest;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.TransactionIdentity;
+import dev.balsa.broker.metadata.TransactionRegistrar;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Registers this broker's participants with transaction coordinators, here or on other brokers. Thread-safe. */
+public final class ParticipantRegistrar implements TransactionRegistrar {
+    /** Short, because a coordinator that is cut off does not respond, and its successor is elected within that time. */
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final long RETRY_MS = 50;
+
+    private final TransactionRouter router;
+    private final TransactionPeers peers;
+    private final Intermediaries intermediaries;
+    private final MonotonicClock clock;
+
+    public ParticipantRegistrar(
+            TransactionRouter router, TransactionPeers peers, Intermediaries intermediaries, MonotonicClock clock) {
+        this.intermediaries = intermediaries;
+        this.router = router;
+        this.peers = peers;
+        this.clock = clock;
+    }
+
+    @Override
+    public CompletableFuture<Long> register(TransactionIdentity transaction, List<GroupId> participants) {
+        return registerLocally(transaction, participants, TIMEOUT_NANOS)
+                .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof RedirectException redirect
+                        ? registerAt(redirect.brokerId(), transaction, participants)
+                        : retryIndirectly(thrown, LeaderAddress.UNKNOWN_ID, transaction, participants))
+                .exceptionallyCompose(thrown -> Futures.failed(forWrite(Futures.failure(thrown))));
+    }
+
+    /** Registers the participants of a broker that cannot reach the coordinator. */
+    public CompletableFuture<Long> relay(TransactionIdentity transaction, List<GroupId> participants) {
+        return registerLocally(transaction, participants, TIMEOUT_NANOS)
+                .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof RedirectException redirect
+                        ? peers.register(redirect.brokerId(), transaction, participants, false, TIMEOUT_NANOS)
+                        : CompletableFuture.failedFuture(thrown));
+    }
+
+    private CompletableFuture<Long> registerAt(
+            int coordinatorId, TransactionIdentity transaction, List<GroupId> participants) {
+        OptionalInt via = intermediaries.ifUnreachable(coordinatorId);
+        return via.isPresent()
+                ? peers.register(via.getAsInt(), transaction, participants, true, TIMEOUT_NANOS)
+                : peers.register(coordinatorId, transaction, participants, false, TIMEOUT_NANOS)
+                        .exceptionallyCompose(
+                                thrown -> retryIndirectly(thrown, coordinatorId, transaction, participants));
+    }
+
+    /** A former coordinator that has responded can pass the request on to a successor that this broker cannot hear. */
+    private CompletableFuture<Long> retryIndirectly(
+            Throwable thrown, int triedId, TransactionIdentity transaction, List<GroupId> participants) {
+        ErrorReason reason = Futures.failure(thrown).reason();
+        OptionalInt via = isDecision(reason)
+                ? OptionalInt.empty()
+                : intermediaries.next(reason == ErrorReason.NOT_COORDINATOR ? LeaderAddress.UNKNOWN_ID : triedId);
+        return via.isPresent()
+                ? peers.register(via.getAsInt(), transaction, participants, true, TIMEOUT_NANOS)
+                : CompletableFuture.failedFuture(thrown);
+    }
+
+    /** Whether the coordinator itself has rejected the registration. */
+    private static boolean isDecision(ErrorReason reason) {
+        return reason == ErrorReason.THROTTLED || (!reason.isRetriable() && reason.isDefinite());
+    }
+
+    /** Serves a registration if this broker coordinates the transaction, and returns the transaction number. */
+    public CompletableFuture<Long> registerLocally(
+            TransactionIdentity transaction, List<GroupId> participants, long timeoutNanos) {
+        try {
+            return router.submit(
+                            new TransactionRequest.Register(transaction, participants, false),
+                            clock.nanos() + timeoutNanos)
+                    .thenApply(reply -> ((TransactionReply.Registered) reply).transactionNumber());
+        } catch (FailureException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /** The write is not appended whatever became of its registration, and the coordinator is no leader hint for it. */
+    private static Failure forWrite(Failure failure) {
+        ErrorReason reason = failure.reason();
+        if (isDecision(reason)) {
+            return Failure.of(reason, failure.message()).withRetryAfterMs(failure.retryAfterMs());
+        }
+        return Failure.of(
+                        ErrorReason.NO_LEADER,
+                        "nothing was written, because the transaction coordinator is unavailable: " + failure.message())
+                .withRetryAfterMs(RETRY_MS);
+    }
+}

@@ -1,0 +1,254 @@
+package dev.balsa.broker.api.transaction;
+
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.routing.CoordinatorLocation;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.Futures;
+
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.coordinator.group.GroupTopic;
+import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
+import dev.balsa.broker.coordinator.transaction.TransactionReply;
+import dev.balsa.broker.coordinator.transaction.TransactionRequest;
+import dev.balsa.broker.coordinator.transaction.TransactionalId;
+import dev.balsa.broker.coordinator.transaction.TransactionsState;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.ProducerEpoch;
+import dev.balsa.broker.metadata.TransactionIdentity;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Transactions, served by the coordinator of their transactional id. Methods that name an id throw {@code
+ * INVALID_TRANSACTIONAL_ID} for an invalid one, and {@code UNSUPPORTED_VERSION} below feature level 3.
+ */
+public final class TransactionApi {
+    private static final int PAGE_SIZE = 2_000;
+    private static final int MAX_INSTANCE_ID_BYTES = 64;
+
+    /** @param startAfter lists only ids after this one; empty for the first page */
+    public record ListQuery(Set<TransactionDescription.State> states, String startAfter) {}
+
+    /**
+     * @param transactions sorted by id
+     * @param nextStartAfter empty on the last page
+     * @param coveredPartitions the partitions of the transactions topic that were read
+     */
+    public record Page(
+            List<TransactionDescription> transactions, String nextStartAfter, List<Integer> coveredPartitions) {}
+
+    private final TransactionRouter router;
+    private final MetadataSource metadata;
+    private final TransactionPeers peers;
+    private final Executor executor;
+    private final MonotonicClock clock;
+    private final AccessControl accessControl;
+
+    /** @param executor runs work that may take too long for an event loop */
+    public TransactionApi(
+            TransactionRouter router,
+            MetadataSource metadata,
+            TransactionPeers peers,
+            Executor executor,
+            MonotonicClock clock,
+            AccessControl accessControl) {
+        this.accessControl = accessControl;
+        this.router = router;
+        this.metadata = metadata;
+        this.peers = peers;
+        this.executor = executor;
+        this.clock = clock;
+    }
+
+    /** Finds the id's coordinator. Any broker serves this request. */
+    public CompletableFuture<CoordinatorLocation> findCoordinator(RequestContext context, String transactionalId)
+            throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE, Resource.transactionalId(transactionalId));
+        return router.find(transactionalId);
+    }
+
+    /**
+     * Aborts the id's open transaction, fences its earlier producers, and names the first transaction. Completes once
+     * the markers of all earlier transactions are committed, or fails with {@code THROTTLED} if that takes over 5 s.
+     */
+    public CompletableFuture<ProducerEpoch> init(RequestContext context, TransactionRequest.Init init)
+            throws FailureException {
+        accessControl.of(context).require(AclOperation.WRITE, Resource.transactionalId(init.transactionalId()));
+        int instanceIdBytes = init.instanceId().getBytes(StandardCharsets.UTF_8).length;
+        Failures.checkRange("the length of the instance id", instanceIdBytes, 0, MAX_INSTANCE_ID_BYTES);
+        return router.submit(init, deadlineNanos(context)).thenApply(TransactionApi::next);
+    }
+
+    /**
+     * Adds partitions to a transaction before the producer writes to them, as version 1 of Kafka's protocol does. Fails
+     * with {@code THROTTLED} while the markers of the previous transaction of the same epoch are pending.
+     *
+     * @param partitions for an offset commit, the group's partition of the groups topic
+     */
+    public CompletableFuture<?> addPartitions(
+            RequestContext context, TransactionIdentity transaction, List<PartitionId> partitions)
+            throws FailureException {
+        Access access = accessControl.of(context);
+        access.require(AclOperation.WRITE, Resource.transactionalId(transaction.transactionalId()));
+        for (PartitionId partition : partitions) {
+            // The commit itself needs the right to the group.
+            if (!partition.topic().equals(GroupTopic.NAME)) {
+                access.require(AclOperation.WRITE, Resource.topic(partition.topic()));
+            }
+        }
+        MetadataImage image = metadata.image();
+        List<GroupId> participants = new ArrayList<>();
+        for (PartitionId partition : partitions) {
+            PartitionAssignment assignment = image.partition(partition.topic(), partition.partition());
+            if (assignment == null || partition.topic().equals(TransactionCoordinators.TOPIC)) {
+                throw Failure.of(ErrorReason.UNKNOWN_PARTITION, "there is no " + partition + "; refresh the metadata")
+                        .toException();
+            }
+            participants.add(assignment.partition().group());
+        }
+        return router.submit(new TransactionRequest.Register(transaction, participants, true), deadlineNanos(context));
+    }
+
+    /** Commits or aborts, and names the next transaction. Completes before the markers are written. */
+    public CompletableFuture<ProducerEpoch> end(RequestContext context, TransactionRequest.End end)
+            throws FailureException {
+        accessControl.of(context).require(AclOperation.WRITE, Resource.transactionalId(end.transactionalId()));
+        return router.submit(end, deadlineNanos(context)).thenApply(TransactionApi::next);
+    }
+
+    /** Aborts the id's open transaction as a timeout would, and returns whether there was one. */
+    public CompletableFuture<Boolean> abort(RequestContext context, String transactionalId) throws FailureException {
+        accessControl
+                .of(context)
+                .requireAndAudit("AbortTransaction", AclOperation.WRITE, Resource.transactionalId(transactionalId));
+        return router.submit(new TransactionRequest.Abort(transactionalId), deadlineNanos(context))
+                .thenApply(reply -> ((TransactionReply.Done) reply).hasChanged());
+    }
+
+    /**
+     * Runs a whole transaction, unless an attempt with the same request id has committed. Concurrent attempts share one
+     * transaction. A failed attempt aborts it, so that it does not hold up readers.
+     */
+    public CompletableFuture<TransactionReply.Written> write(RequestContext context, TransactionWrite write)
+            throws FailureException {
+        Access access = accessControl.of(context);
+        access.require(AclOperation.WRITE, Resource.transactionalId(write.transactionalId()));
+        for (PartitionId partition : write.partitions()) {
+            access.require(AclOperation.WRITE, Resource.topic(partition.topic()));
+        }
+        write.validate();
+        String name = write.transactionalId();
+        var begin = new TransactionRequest.BeginWrite(name, write.id(), write.timeoutMs());
+        long deadlineNanos = deadlineNanos(context);
+        return router.route(
+                name,
+                coordinator -> router.submit(coordinator, begin, deadlineNanos)
+                        .thenComposeAsync(
+                                reply -> reply instanceof TransactionReply.Written written
+                                        ? CompletableFuture.completedFuture(written)
+                                        : new WriteAttempt(coordinator, write, next(reply), clock).run(),
+                                executor));
+    }
+
+    /** Reads an id linearizably. Fails with {@code UNKNOWN_TRANSACTIONAL_ID} if it does not exist. */
+    public CompletableFuture<TransactionDescription> describe(RequestContext context, String transactionalId)
+            throws FailureException {
+        Access access = accessControl.of(context);
+        access.require(AclOperation.DESCRIBE, Resource.transactionalId(transactionalId));
+        long deadlineNanos = deadlineNanos(context);
+        return router.route(transactionalId, coordinator -> coordinator.read(deadlineNanos))
+                .thenComposeAsync(
+                        state -> Futures.attempt(() -> CompletableFuture.completedFuture(TransactionDescription.of(
+                                        state.existing(transactionalId), router.brokerId(), metadata.image())
+                                .withTopics(access::mayDescribeTopic))),
+                        executor);
+    }
+
+    /**
+     * Lists transactional ids. Every coordinator returns its first ids, and these are merged.
+     *
+     * @param localOnly list only the ids that this broker coordinates. Either way, the request fails unless all
+     *     coordinators concerned respond
+     */
+    public CompletableFuture<Page> list(RequestContext context, ListQuery query, boolean localOnly) {
+        return Futures.attempt(() -> list(accessControl.of(context), query, localOnly));
+    }
+
+    private CompletableFuture<Page> list(Access access, ListQuery query, boolean localOnly) {
+        RequestContext context = access.context();
+        long timeoutNanos = context.timeoutNanos();
+        List<Integer> local = router.localPartitions();
+        int partitions = localOnly ? local.size() : router.partitions();
+        List<CompletableFuture<Page>> pages = new ArrayList<>();
+        for (int partition : local) {
+            pages.add(router.onReplica(partition, coordinator -> coordinator.read(clock.nanos() + timeoutNanos))
+                    .thenApplyAsync(state -> page(access, partition, state, query), executor));
+        }
+        if (!localOnly) {
+            router.remoteLeaders().forEach(leader -> pages.add(peers.list(context, leader, query, timeoutNanos)));
+        }
+        pages.replaceAll(page -> page.exceptionally(_ -> new Page(List.of(), "", List.of())));
+        return Futures.all(pages).thenApply(TransactionApi::merge).thenCompose(page -> {
+            int missing = partitions - page.coveredPartitions().size();
+            return missing <= 0
+                    ? CompletableFuture.completedFuture(page)
+                    : Futures.failed(Failures.noLeader(missing + " transaction coordinators are unreachable"));
+        });
+    }
+
+    private Page page(Access access, int partition, TransactionsState state, ListQuery query) {
+        List<TransactionDescription> found = new ArrayList<>();
+        for (TransactionalId id : state.ids().tailMap(query.startAfter(), false).values()) {
+            if (query.states().contains(TransactionDescription.State.of(id))
+                    && access.allows(AclOperation.DESCRIBE, Resource.transactionalId(id.name()))) {
+                if (found.size() == PAGE_SIZE) {
+                    return new Page(found, found.getLast().transactionalId(), List.of(partition));
+                }
+                found.add(TransactionDescription.of(id, router.brokerId(), null));
+            }
+        }
+        return new Page(found, "", List.of(partition));
+    }
+
+    private static Page merge(List<Page> pages) {
+        SortedMap<String, TransactionDescription> byId = new TreeMap<>();
+        SortedSet<Integer> covered = new TreeSet<>();
+        boolean hasMore = false;
+        for (Page page : pages) {
+            page.transactions().forEach(found -> byId.put(found.transactionalId(), found));
+            covered.addAll(page.coveredPartitions());
+            hasMore |= !page.nextStartAfter().isEmpty();
+        }
+        List<TransactionDescription> first =
+                byId.values().stream().limit(PAGE_SIZE).toList();
+        hasMore |= first.size() < byId.size();
+        return new Page(first, hasMore ? first.getLast().transactionalId() : "", List.copyOf(covered));
+    }
+
+    private static ProducerEpoch next(TransactionReply reply) {
+        return ((TransactionReply.Next) reply).producer();
+    }
+
+    private long deadlineNanos(RequestContext context) {
+        return clock.nanos() + context.timeoutNanos();
+    }
+}

@@ -1,0 +1,84 @@
+package dev.balsa.broker.api.transaction;
+
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.routing.KnownLeaders;
+import dev.balsa.broker.api.produce.ProducerIds;
+import dev.balsa.broker.api.routing.CoordinatorRouter;
+import dev.balsa.broker.api.routing.InternalTopic;
+
+import dev.balsa.broker.coordinator.transaction.TransactionCoordinator;
+import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
+import dev.balsa.broker.coordinator.transaction.TransactionReply;
+import dev.balsa.broker.coordinator.transaction.TransactionRequest;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.TopicName;
+import java.nio.charset.StandardCharsets;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** Routes transaction requests to the coordinator of their transactional id. Thread-safe. */
+public final class TransactionRouter extends CoordinatorRouter<TransactionCoordinator> {
+    private static final int MAX_ID_BYTES = 249;
+
+    private final MetadataSource metadata;
+    private final ProducerIds producerIds;
+
+    public TransactionRouter(
+            int brokerId,
+            InternalTopic topic,
+            KnownLeaders leaders,
+            TransactionCoordinators coordinators,
+            MetadataSource metadata,
+            ProducerIds producerIds) {
+        super("transactional id", brokerId, topic, leaders, coordinators);
+        this.metadata = metadata;
+        this.producerIds = producerIds;
+    }
+
+    @Override
+    void check(String transactionalId) throws FailureException {
+        int bytes = transactionalId.getBytes(StandardCharsets.UTF_8).length;
+        if (bytes < 1 || bytes > MAX_ID_BYTES || transactionalId.codePoints().anyMatch(Character::isISOControl)) {
+            throw Failure.of(
+                            ErrorReason.INVALID_TRANSACTIONAL_ID,
+                            "invalid transactional id " + TopicName.quoted(transactionalId) + "; use 1 to "
+                                    + MAX_ID_BYTES + " bytes without control characters")
+                    .toException();
+        }
+        MetadataImage image = metadata.image();
+        if (image.brokers().isEmpty()) {
+            throw Failures.noLeader("this broker has not received the cluster metadata yet")
+                    .toException();
+        }
+        if (image.featureLevel() < FeatureLevel.TRANSACTIONS) {
+            throw Failure.of(
+                            ErrorReason.UNSUPPORTED_VERSION,
+                            "transactions need feature level " + FeatureLevel.TRANSACTIONS + " and the cluster is at "
+                                    + image.featureLevel()
+                                    + "; upgrade all brokers, then run `balsa cluster features --upgrade`")
+                    .toException();
+        }
+    }
+
+    /** Executes a request if this broker coordinates its id, and supplies a new producer id if it needs one. */
+    CompletableFuture<TransactionReply> submit(TransactionRequest request, long deadlineNanos) throws FailureException {
+        return route(request.transactionalId(), coordinator -> submit(coordinator, request, deadlineNanos));
+    }
+
+    CompletableFuture<TransactionReply> submit(
+            TransactionCoordinator coordinator, TransactionRequest request, long deadlineNanos) {
+        return coordinator.submit(request, OptionalLong.empty(), deadlineNanos).thenCompose(reply -> {
+            if (!(reply instanceof TransactionReply.NeedsProducerId)) {
+                return CompletableFuture.completedFuture(reply);
+            }
+            CompletableFuture<Long> id = new CompletableFuture<>();
+            producerIds.next(id::complete, failure -> id.completeExceptionally(failure.toException()));
+            return id.thenCompose(spare -> coordinator.submit(request, OptionalLong.of(spare), deadlineNanos));
+        });
+    }
+}

@@ -1,0 +1,531 @@
+package dev.balsa.broker.bootstrap;
+
+import dev.balsa.broker.bootstrap.BranchChecker.Verdict;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.peer.transport.PeerAdmission;
+import dev.balsa.common.net.Endpoint;
+import dev.balsa.log.io.DiskFull;
+import dev.balsa.proto.internal.v1.DirectoryHistory;
+import dev.balsa.proto.internal.v1.NodeState;
+import dev.balsa.proto.internal.v1.PeerHello;
+import dev.balsa.raft.ReplicaId;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Exchanges directory histories with the other members of the cluster. It decides when this node may start its replicas,
+ * which peers may open Raft connections, and whether this node has to give up its identity.
+ */
+public final class RollbackDetector implements Discovery, PeerAdmission {
+    private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);
+    private static final int FLUSH_INTERVAL_MS = 250;
+    private static final int GOSSIP_INTERVAL_MS = 2_000;
+    private static final int GOSSIP_FANOUT = 8;
+    private static final int CONTACT_MS = 1_500;
+    private static final int LAST_RETRIES_MS = 750;
+    /** Exceeds the time between two probes of an address that alternates with one that times out. */
+    private static final int FOREIGN_MS = 6_000;
+
+    /** The detector's view of the rest of the node. */
+    public interface Host {
+        /** Returns the addresses at which peers were last reached, or else those of {@link #listedAddresses}. */
+        Map<Integer, Endpoint> addresses();
+
+        /** Returns the peer addresses from configuration and metadata. */
+        Map<Integer, Endpoint> listedAddresses();
+
+        /** Returns the voters of every Raft group that has a log on this node. */
+        Collection<List<ReplicaId>> voterSets();
+
+        /** Returns the latest metadata that this node has. */
+        MetadataImage image();
+
+        /** Opens or closes the Raft connections with a peer. */
+        void admissionChanged(int nodeId, boolean admitted);
+    }
+
+    private record Contact(String incarnation, String endpoint, long heardMs) {}
+
+    private record ForeignNode(String description, long heardMs) {}
+
+    /** @param incarnation empty if a third node reported the address */
+    private record Announcement(String endpoint, String incarnation) {}
+
+    private final NodeState self;
+    private final HistoryStore store;
+    private final Prober prober;
+    private final Host host;
+    private final BranchChecker branches;
+    private final long checkUntilMs;
+    private final long retryMs;
+    private final Map<Integer, Long> failingSinceMs = new TreeMap<>();
+    private final Map<Integer, DirectoryHistory> admitted = new ConcurrentSkipListMap<>();
+    private final Map<Integer, Contact> contacts = new TreeMap<>();
+    private final Map<Integer, Announcement> announced = new TreeMap<>();
+    private final Map<Integer, ForeignNode> foreign = new TreeMap<>();
+    private final Map<Integer, Long> gossipDueMs = new TreeMap<>();
+    private final Set<Integer> checked = new TreeSet<>();
+    private final Set<Integer> reportingDuplicate = new TreeSet<>();
+    private final Set<String> loggedRollbacks = new TreeSet<>();
+    private volatile List<String> doubts = List.of();
+    private long flushDueMs;
+    private boolean running;
+    private boolean reportedDecommissioned;
+    private @Nullable Eviction eviction;
+
+    /** @param checkTimeoutMs how long to retry unreachable peers before starting without them */
+    public RollbackDetector(NodeState self, HistoryStore store, Prober prober, Host host, long checkTimeoutMs) {
+        this.self = self;
+        this.store = store;
+        this.prober = prober;
+        this.host = host;
+        this.branches = new BranchChecker(store, host::listedAddresses);
+        prober.setBrokerRunning(false);
+        this.retryMs = Math.min(LAST_RETRIES_MS, checkTimeoutMs);
+        this.checkUntilMs = prober.nowMs() + checkTimeoutMs - retryMs;
+        store.peers()
+                .forEach(peer ->
+                        announced.put(peer.getNodeId(), new Announcement(peer.getEndpoint(), peer.getIncarnation())));
+    }
+
+    /** Returns whether this node's data directory was decommissioned, according to its own metadata or to a peer. */
+    public boolean isDecommissioned() {
+        return reportedDecommissioned || isDecommissioned(self.getNodeId(), self.getIncarnation());
+    }
+
+    private boolean isDecommissioned(int nodeId, String incarnation) {
+        MetadataImage image = host.image();
+        return incarnation.isEmpty()
+                ? image.isDecommissioned(nodeId)
+                : image.membership().decommissioned().stream()
+                        .anyMatch(gone -> gone.brokerId() == nodeId
+                                && gone.incarnation().toString().equals(incarnation));
+    }
+
+    /** Returns the decision to quarantine this node's data, if there is one. */
+    public Optional<Eviction> eviction() {
+        return Optional.ofNullable(eviction);
+    }
+
+    /** Returns whether this directory was rolled back while another one runs under its node id. */
+    public boolean isSupersededCopy() {
+        return eviction != null && eviction.cause() == Eviction.Cause.ROLLED_BACK && !reportingDuplicate.isEmpty();
+    }
+
+    /** Describes each ignored peer that may be a copy, unless its original is known to run. Any thread. */
+    public List<String> doubts() {
+        return doubts;
+    }
+
+    /** Returns whether this start of a peer may replicate with this node. Any thread. */
+    public boolean isAdmitted(int nodeId, long startId) {
+        DirectoryHistory peer = admitted.get(nodeId);
+        return peer != null && Lineage.lastStart(peer).getId() == startId;
+    }
+
+    /** Returns whether a data directory is fenced on this node. Any thread. */
+    public boolean isFenced(ReplicaId directory) {
+        return store.fenced().containsKey(directory.incarnation().toString());
+    }
+
+    /** Returns the random id of this start. Any thread. */
+    public long startId() {
+        return Lineage.lastStart(store.own()).getId();
+    }
+
+    /** Returns whether every peer has responded or is unreachable. A majority is not enough: one peer may be the only witness. */
+    public boolean mayStart() {
+        return eviction == null
+                && reportingDuplicate.isEmpty()
+                && checked.containsAll(targets().keySet());
+    }
+
+    /** Describes why the node may not start yet. */
+    public String status() {
+        if (!reportingDuplicate.isEmpty()) {
+            return "node.id=" + self.getNodeId() + " is in use by another running node according to nodes "
+                    + reportingDuplicate + "; waiting until that node stops";
+        }
+        NavigableMap<Integer, List<String>> missing = targets();
+        missing.keySet().removeAll(checked);
+        return "Waiting for nodes " + missing + " to confirm that the data directory is current";
+    }
+
+    /** Begins to admit peers, once the replicas run. */
+    public void started() {
+        running = true;
+        prober.setBrokerRunning(true);
+        targets().keySet().forEach(prober::probeNow);
+    }
+
+    /** Persists the positions of peers when due, and disconnects fenced and decommissioned peers. */
+    public void maintain() throws IOException {
+        revokeIf(peer -> store.fenced().containsKey(peer.getIncarnation())
+                || isDecommissioned(peer.getNodeId(), peer.getIncarnation()));
+        if (prober.nowMs() >= flushDueMs) {
+            flushDueMs = prober.nowMs() + FLUSH_INTERVAL_MS;
+            flush();
+            foreign.values().removeIf(node -> prober.nowMs() - node.heardMs() > FOREIGN_MS);
+            doubts = foreign.entrySet().stream()
+                    .filter(node -> recentContact(node.getKey()) == null)
+                    .map(node -> node.getValue().description())
+                    .toList();
+        }
+    }
+
+    @Override
+    public NavigableMap<Integer, List<String>> targets() {
+        NavigableMap<Integer, List<String>> targets = new TreeMap<>();
+        host.addresses().forEach((id, address) -> targets.put(id, List.of(address.toString())));
+        announced
+                .entrySet()
+                .removeIf(one -> isDecommissioned(one.getKey(), one.getValue().incarnation()));
+        announced.forEach((id, announcement) -> targets.merge(
+                id,
+                List.of(announcement.endpoint()),
+                (known, heard) -> known.equals(heard) ? known : List.of(known.getFirst(), heard.getFirst())));
+        targets.remove(self.getNodeId());
+        return targets;
+    }
+
+    @Override
+    public NodeState request(int nodeId) {
+        boolean complete = !admitted.containsKey(nodeId) || prober.nowMs() >= gossipDueMs.getOrDefault(nodeId, 0L);
+        if (complete) {
+            gossipDueMs.put(nodeId, nextGossipMs(prober.nowMs(), self.getNodeId() + nodeId, admitted.size()));
+        }
+        return state(nodeId, complete).build();
+    }
+
+    /**
+     * Returns when a peer receives all histories again. In a large cluster the peers take turns and pass on what they
+     * learn, since a message grows with the square of the number of nodes.
+     *
+     * @param phase spreads the peers over the intervals
+     */
+    static long nextGossipMs(long nowMs, int phase, int peers) {
+        int intervals = Math.max(1, Math.ceilDiv(peers, GOSSIP_FANOUT));
+        long skipped = Math.floorMod(phase - nowMs / GOSSIP_INTERVAL_MS - 1, intervals);
+        return nowMs + (skipped + 1) * GOSSIP_INTERVAL_MS;
+    }
+
+    @Override
+    public Optional<String> checkSender(NodeState response) {
+        return verify(response, true) instanceof Verdict.Foreign(String reason)
+                ? Optional.of(reason)
+                : Optional.empty();
+    }
+
+    @Override
+    public void onResponse(NodeState request, NodeState response) throws IOException {
+        int id = response.getNodeId();
+        checked.add(id);
+        reportingDuplicate.remove(id);
+        if (!(verify(response, true) instanceof Verdict.Verified) || !exchangeFences(response)) {
+            return;
+        }
+        reportedDecommissioned |=
+                response.getDecommissioned() && store.lineage(response.getHistory()) instanceof Lineage.Continues;
+        if (response.getIdInUse()) {
+            reportingDuplicate.add(id);
+        }
+        receive(
+                response,
+                request.getHistory().getPartnersMap().equals(store.own().getPartnersMap()));
+    }
+
+    @Override
+    public void onFailure(int nodeId, ProbeFailure failure) {
+        reportingDuplicate.remove(nodeId);
+        if (failure == ProbeFailure.UNSUPPORTED) {
+            checked.add(nodeId);
+        } else if (prober.nowMs() >= checkUntilMs) {
+            // One error proves little: a starting peer drops its connections when its broker takes over the port.
+            long failingMs = prober.nowMs() - failingSinceMs.computeIfAbsent(nodeId, _ -> prober.nowMs());
+            if (failure == ProbeFailure.TIMEOUT || failingMs >= retryMs) {
+                checked.add(nodeId);
+            }
+        }
+    }
+
+    @Override
+    public NodeState onRequest(NodeState request) throws IOException {
+        List<String> abandoned = verify(request, false) instanceof Verdict.Verified && exchangeFences(request)
+                ? receive(request, false)
+                : List.of();
+        return state(request.getNodeId(), request.getComplete())
+                .addAllAbandonedBranches(abandoned)
+                .setIdInUse(isDuplicate(request))
+                .setDecommissioned(isDecommissioned(request.getNodeId(), request.getIncarnation()))
+                .build();
+    }
+
+    @Override
+    public PeerHello stamp(PeerHello hello) {
+        DirectoryHistory own = store.own();
+        return hello.toBuilder()
+                .setStartId(Lineage.lastStart(own).getId())
+                .addAllJournalPositions(own.getPositionsList())
+                .build();
+    }
+
+    @Override
+    public boolean admits(PeerHello hello) {
+        if (store.fenced().containsKey(new UUID(hello.getIncarnationHigh(), hello.getIncarnationLow()).toString())) {
+            return false;
+        }
+        if (hello.getJournalPositionsCount() == 0) {
+            // An older version, during a rolling upgrade.
+            return true;
+        }
+        DirectoryHistory peer = admitted.get(hello.getBrokerId());
+        // A VM that resumes from a memory snapshot has the admitted start id, but older positions.
+        return peer != null
+                && Lineage.lastStart(peer).getId() == hello.getStartId()
+                && Lineage.reaches(hello.getJournalPositionsList(), peer.getPositionsList());
+    }
+
+    private NodeState.Builder state(int receiverId, boolean complete) {
+        NodeState.Builder state = self.toBuilder()
+                .setReceiverId(receiverId)
+                .setHistory(store.own())
+                .putAllFenced(store.fenced());
+        MetadataImage image = host.image();
+        for (int id : image.membership().controllers()) {
+            Optional.ofNullable(image.broker(id))
+                    .ifPresent(controller -> state.putControllers(id, controller.peerEndpoint()));
+        }
+        // A diverged witness must not evict the restored node as well: their groups would lose two voters at once.
+        if (eviction == null) {
+            state.setRunning(running).setComplete(complete);
+            store.peers().stream()
+                    .filter(peer -> complete || peer.getNodeId() == receiverId)
+                    .forEach(state::addKnown);
+        }
+        return state;
+    }
+
+    private Verdict verify(NodeState peer, boolean isResponse) {
+        int id = peer.getNodeId();
+        if (!peer.getClusterId().equals(self.getClusterId())
+                || id == self.getNodeId()
+                || store.fenced().containsKey(peer.getIncarnation())
+                || isDecommissioned(id, peer.getIncarnation())) {
+            return new Verdict.Unverified();
+        }
+        Verdict verdict = branches.check(peer, isResponse);
+        switch (verdict) {
+            case Verdict.Verified _ -> {}
+            case Verdict.Unverified _ -> {
+                gossipDueMs.remove(id);
+                // The address of an unverified fence is tried only if there is no other one.
+                if (!isDuplicate(peer) && (hasSameFences(peer) || !targets().containsKey(id))) {
+                    announced.put(id, new Announcement(peer.getEndpoint(), peer.getIncarnation()));
+                }
+            }
+            case Verdict.Foreign(String reason) -> {
+                String description = "node " + id + " at " + peer.getEndpoint() + " is ignored because " + reason
+                        + ". If that node is a copy, stop it. If its cluster replaces this one, stop node "
+                        + self.getNodeId() + " and empty its data directories";
+                if (foreign.put(id, new ForeignNode(description, prober.nowMs())) == null) {
+                    LOG.warn("The {}", description);
+                }
+            }
+        }
+        return verdict;
+    }
+
+    /** Adopts a verified peer's fences. Returns false if it lacks some of ours, and so may be from an abandoned branch. */
+    private boolean exchangeFences(NodeState peer) {
+        store.fence(peer.getFencedMap());
+        if (peer.containsFenced(self.getIncarnation())) {
+            evict(Eviction.Cause.FENCED, "the cluster was recovered without this data directory");
+        }
+        return hasSameFences(peer);
+    }
+
+    private boolean hasSameFences(NodeState peer) {
+        return store.fenced().keySet().equals(peer.getFencedMap().keySet());
+    }
+
+    /**
+     * Returns the restored directories with which the peer may have diverged from this node.
+     *
+     * @param informed the peer built this message knowing all partners of this node
+     */
+    private List<String> receive(NodeState peer, boolean informed) throws IOException {
+        if (isDuplicate(peer)) {
+            return List.of();
+        }
+        announced.put(peer.getNodeId(), new Announcement(peer.getEndpoint(), peer.getIncarnation()));
+        // The controllers may have changed while this node was away, or since its configuration was written.
+        peer.getControllersMap().forEach((id, endpoint) -> announced.putIfAbsent(id, new Announcement(endpoint, "")));
+        Lineage lineage = store.lineage(peer.getHistory());
+        if (lineage instanceof Lineage.Forked fork) {
+            onRollbackOf(peer.getHistory(), fork);
+        }
+        boolean current = true;
+        List<String> abandoned = new ArrayList<>();
+        for (DirectoryHistory known : peer.getKnownList()) {
+            if (known.getIncarnation().equals(self.getIncarnation())) {
+                current = checkOwn(known, peer.getNodeId(), informed);
+            } else if (checkThirdParty(known, peer)) {
+                abandoned.add(known.getIncarnation());
+            }
+        }
+        checkAbandoned(peer);
+        if (!abandoned.isEmpty()) {
+            revokeIf(other -> other.getNodeId() == peer.getNodeId());
+        } else if (current
+                && eviction == null
+                && peer.getRunning()
+                && !peer.getIdInUse()
+                && lineage instanceof Lineage.Continues) {
+            accept(peer);
+        }
+        return eviction == null ? abandoned : List.of();
+    }
+
+    private boolean checkOwn(DirectoryHistory remembered, int witness, boolean informed) {
+        Lineage lineage = Lineage.of(remembered, store.own());
+        if (lineage instanceof Lineage.Continues) {
+            return true;
+        }
+        // If this node has already taken part again, the witness first decides whether its own logs have diverged.
+        if (informed
+                || !(lineage instanceof Lineage.Forked fork)
+                || fork.partners().isEmpty()) {
+            evict(
+                    Eviction.Cause.ROLLED_BACK,
+                    "the data directory was restored from an older copy or lost synced writes: node " + witness
+                            + " saw it reach journal positions " + remembered.getPositionsList()
+                            + " in the run that began at "
+                            + Instant.ofEpochMilli(Lineage.lastStart(remembered).getTimeMs()));
+        }
+        return false;
+    }
+
+    /** Returns whether the peer that remembers this history has to abandon its logs because of it. */
+    private boolean checkThirdParty(DirectoryHistory history, NodeState peer) {
+        // A node that never met a directory cannot tell which of its branches the local logs follow.
+        if (store.peer(history.getIncarnation()) == null || store.fenced().containsKey(history.getIncarnation())) {
+            return false;
+        }
+        Lineage lineage = store.lineage(history);
+        if (lineage instanceof Lineage.Continues) {
+            store.remember(history);
+        } else if (lineage instanceof Lineage.Forked fork && fork.later()) {
+            List<Integer> controllers = host.image()
+                    .membership()
+                    .controllersOr(List.copyOf(self.getVotersMap().keySet()));
+            return onRollbackOf(history, fork).affects(peer.getIncarnation(), Set.copyOf(controllers));
+        }
+        return false;
+    }
+
+    private Divergence onRollbackOf(DirectoryHistory restored, Lineage.Forked fork) {
+        if (loggedRollbacks.add(restored.getIncarnation())) {
+            LOG.warn("Node {} was restored from an older copy of its data directory", restored.getNodeId());
+        }
+        Divergence divergence =
+                Divergence.of(restored.getIncarnation(), fork.partners(), host.voterSets(), host.image());
+        if (divergence.branchPrevails(targets().size() + 1)) {
+            evictAsDiverged(restored, "while node " + self.getNodeId() + " was unreachable");
+        }
+        return divergence;
+    }
+
+    /** The witness's word is not enough: its history of the restored directory has to prove the rollback. */
+    private void checkAbandoned(NodeState witness) {
+        for (DirectoryHistory original : witness.getKnownList()) {
+            DirectoryHistory followed = store.peer(original.getIncarnation());
+            if (witness.getAbandonedBranchesList().contains(original.getIncarnation())
+                    && followed != null
+                    && Lineage.of(original, followed) instanceof Lineage.Forked fork
+                    && fork.later()) {
+                evictAsDiverged(followed, "with node " + self.getNodeId() + " while most nodes were unreachable");
+            }
+        }
+    }
+
+    private void evictAsDiverged(DirectoryHistory restored, String circumstance) {
+        evict(
+                Eviction.Cause.DIVERGED,
+                "node " + restored.getNodeId() + " was restored from an older copy and formed a majority "
+                        + circumstance
+                        + ", so the logs diverged and acknowledged records may be missing from the cluster");
+    }
+
+    private void accept(NodeState peer) throws IOException {
+        int id = peer.getNodeId();
+        DirectoryHistory history = peer.getHistory();
+        contacts.put(id, new Contact(peer.getIncarnation(), peer.getEndpoint(), prober.nowMs()));
+        store.remember(history);
+        DirectoryHistory before = admitted.get(id);
+        if (before != null && Lineage.lastStart(before).equals(Lineage.lastStart(history))) {
+            admitted.put(id, history);
+        } else if (running && peer.getComplete()) {
+            store.addPartner(history);
+            flush();
+            // A silent peer may be a witness against this one: compare histories again before replicating with it.
+            revokeIf(other -> recentContact(other.getNodeId()) == null);
+            admitted.put(id, history);
+            host.admissionChanged(id, true);
+        } else if (running) {
+            admitted.remove(id);
+            prober.probeNow(id);
+        }
+    }
+
+    private void revokeIf(Predicate<DirectoryHistory> condition) {
+        for (DirectoryHistory peer : List.copyOf(admitted.values())) {
+            if (condition.test(peer)) {
+                admitted.remove(peer.getNodeId());
+                host.admissionChanged(peer.getNodeId(), false);
+            }
+        }
+    }
+
+    private boolean isDuplicate(NodeState peer) {
+        Contact contact = recentContact(peer.getNodeId());
+        return peer.getNodeId() == self.getNodeId()
+                || (contact != null
+                        && !(contact.incarnation().equals(peer.getIncarnation())
+                                && contact.endpoint().equals(peer.getEndpoint())));
+    }
+
+    private @Nullable Contact recentContact(int nodeId) {
+        Contact contact = contacts.get(nodeId);
+        return contact != null && prober.nowMs() - contact.heardMs() < CONTACT_MS ? contact : null;
+    }
+
+    private void evict(Eviction.Cause cause, String detail) {
+        if (eviction == null) {
+            eviction = new Eviction(cause, detail);
+        }
+    }
+
+    private void flush() throws IOException {
+        try {
+            store.flush();
+        } catch (IOException e) {
+            // Copy-on-write file systems need space even to overwrite. The next flush retries.
+            LOG.debug("No space to update {}", HistoryFile.NAME, DiskFull.rethrowUnlessFull(e));
+        }
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * Leader hints from local replicas and peers, independent of the transport. They may be stale, so Raft safety must
- * never depend on them.
- */
-@NullMarked
-package dev.balsa.broker.cluster.leadership;
-
-import org.jspecify.annotations.NullMarked;

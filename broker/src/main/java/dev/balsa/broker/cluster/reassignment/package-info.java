@@ -1,8 +1,0 @@
-/**
- * Executes reassignments on the group leader, one membership change at a time. The controller chooses the target;
- * healthy voters are removed only after all target replicas vote.
- */
-@NullMarked
-package dev.balsa.broker.cluster.reassignment;
-
-import org.jspecify.annotations.NullMarked;

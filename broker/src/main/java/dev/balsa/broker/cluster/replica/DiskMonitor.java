@@ -1,0 +1,99 @@
+package dev.balsa.broker.cluster.replica;
+
+import dev.balsa.broker.replication.DiskStats;
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.log.LogDirectories;
+import dev.balsa.log.StoreHealth;
+import dev.balsa.log.segment.CorruptRange;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Monitors disk health and triggers the repair of corrupt ranges. Call {@link #poll} from one thread; the getters are
+ * thread-safe.
+ */
+public final class DiskMonitor {
+    private final LogDirectories logs;
+    private final Supplier<@Nullable String> stateFailure;
+    private final Consumer<String> fatal;
+    private final List<DirectoryMonitor> directories;
+    private final RangeRepair repair;
+    private boolean isStateFailureReported;
+
+    /**
+     * @param entries reads from other brokers
+     * @param worker runs blocking repairs
+     * @param stateFailure supplies the state database's permanent failure, or null
+     * @param fatal stops the broker; failed log stores report to it directly
+     */
+    public DiskMonitor(
+            int brokerId,
+            LogDirectories logs,
+            MetadataSource metadata,
+            EntrySource entries,
+            Executor worker,
+            MonotonicClock clock,
+            Supplier<@Nullable String> stateFailure,
+            Consumer<String> fatal) {
+        this.logs = logs;
+        this.stateFailure = stateFailure;
+        this.fatal = fatal;
+        this.directories = logs.stores().stream()
+                .map(store -> new DirectoryMonitor(store, clock))
+                .toList();
+        this.repair = new RangeRepair(
+                logs, group -> repairSources(metadata.image(), brokerId, group), entries, worker, clock);
+    }
+
+    /** Returns the other brokers with a replica of the group, or all others if the image does not list the group. */
+    private static List<Integer> repairSources(MetadataImage image, int brokerId, GroupId group) {
+        PartitionAssignment assignment = image.partition(group);
+        List<Integer> holders = assignment == null
+                ? image.brokers().values().stream().map(BrokerRegistration::id).toList()
+                : assignment.partition().replicas().stream()
+                        .map(ReplicaId::brokerId)
+                        .toList();
+        return holders.stream().filter(id -> id != brokerId).toList();
+    }
+
+    /** Cheap enough to call on every tick. */
+    public void poll() {
+        String failed = stateFailure.get();
+        if (failed != null && !isStateFailureReported) {
+            isStateFailureReported = true;
+            fatal.accept(failed);
+        }
+        directories.forEach(DirectoryMonitor::poll);
+        repair.poll(corruptRanges());
+    }
+
+    private List<CorruptRange> corruptRanges() {
+        return directories.stream()
+                .flatMap(directory -> directory.corruptRanges().stream())
+                .toList();
+    }
+
+    /** Returns the health of the least healthy data directory. */
+    public StoreHealth health() {
+        return logs.health();
+    }
+
+    /** Returns the permanent failure of a data directory or the state database, or null. */
+    public @Nullable String failure() {
+        String logFailure = logs.failure();
+        return logFailure == null ? stateFailure.get() : logFailure;
+    }
+
+    public DiskStats stats() {
+        return new DiskStats(health().name(), corruptRanges().size(), repair.repaired());
+    }
+}

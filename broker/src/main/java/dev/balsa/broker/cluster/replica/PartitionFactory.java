@@ -1,0 +1,36 @@
+package dev.balsa.broker.cluster.replica;
+
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.replication.statemachine.ReplicaFactory;
+import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.core.RaftSettings;
+import java.io.IOException;
+
+/** Runs the replicas of user topics. */
+record PartitionFactory(Replicas replicas, PartitionSettings settings, ProducerStateStore producers)
+        implements ReplicaFactory {
+    @Override
+    public void start(PartitionLog log, RaftSettings raft) throws IOException {
+        replicas.start(log, settings, raft);
+    }
+
+    @Override
+    public boolean isMember(GroupId group) {
+        PartitionReplica replica = replicas.find(group);
+        return replica != null && replica.isMember();
+    }
+
+    @Override
+    public void stop(GroupId group, Runnable whenStopped) {
+        replicas.stop(group, whenStopped);
+    }
+
+    @Override
+    public void forget(GroupId group) throws IOException {
+        producers.delete(group);
+    }
+}

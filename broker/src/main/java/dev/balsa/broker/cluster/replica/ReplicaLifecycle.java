@@ -1,0 +1,301 @@
+package dev.balsa.broker.cluster.replica;
+
+import dev.balsa.broker.metadata.MetadataDelta;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataListener;
+import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.ReplicaTask;
+import dev.balsa.broker.replication.statemachine.ReplicaFactory;
+import dev.balsa.log.io.DiskFull;
+import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.runtime.GroupDescriptor;
+import dev.balsa.raft.runtime.GroupLog;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates and deletes local replicas to match the metadata. The metadata event loop queues tasks, and one worker
+ * executes them in batches with one fsync each.
+ *
+ * <p>After a crash, replayed metadata can be older than the disk. Therefore existing logs are reused, nothing is
+ * created until the metadata has caught up, and a reassignment never deletes a replica that is still a member of its
+ * Raft group. Blocked tasks are retried.
+ *
+ * <p>A replica is created at most once: its task is kept until its log is durable. An assigned replica with neither log
+ * nor task has been lost. Recreated empty, it would vote as if it had never acknowledged an entry.
+ */
+public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaLifecycle.class);
+
+    /**
+     * The preferred leader of a new partition campaigns after this delay, which lets the other brokers create their
+     * replicas.
+     */
+    private static final int FIRST_ELECTION_TICKS = 3;
+
+    /**
+     * The other replicas wait this many election timeouts. Creating a thousand replicas takes seconds, and the fastest
+     * broker would otherwise win too many leaderships.
+     */
+    private static final int NON_PREFERRED_ELECTION_TIMEOUTS = 2;
+
+    private final LifecyclePorts ports;
+    private final ReplicaFactory partitions;
+    private final Object lock = new Object();
+    /** The latest task per group. Guarded by {@code lock}. */
+    private Map<GroupId, PendingTask> pending = new LinkedHashMap<>();
+
+    private boolean scheduled;
+
+    private volatile boolean isClosing;
+
+    /** Includes logs that are not running because they await deletion. */
+    private final Map<GroupId, GroupLog> localLogs = new ConcurrentSkipListMap<>();
+
+    /** Groups being stopped or deleted. Other tasks for them or their directories must wait. */
+    private final Map<GroupId, PartitionId> removing = new ConcurrentSkipListMap<>();
+
+    /** @param assignment null if the partition has been deleted */
+    private record PendingTask(ReplicaTask task, @Nullable PartitionAssignment assignment) {}
+
+    public ReplicaLifecycle(LifecyclePorts ports) {
+        this.ports = ports;
+        this.partitions = new PartitionFactory(ports.replicas(), ports.partitionSettings(), ports.producers());
+    }
+
+    /**
+     * Starts the replicas on disk and resumes interrupted tasks. Blocking. Also starts replicas missing from the image,
+     * which may lag the disk, so that partitions can fail over without a controller.
+     */
+    public void startExisting(MetadataImage loaded) throws IOException {
+        SortedMap<GroupId, ReplicaTask> tasks = ports.images().tasks();
+        for (GroupLog log : ports.logs().groups()) {
+            GroupId group = log.descriptor().group();
+            if (group.equals(GroupId.METADATA)) {
+                continue;
+            }
+            localLogs.put(group, log);
+            boolean isDeleted = tasks.get(group) == ReplicaTask.DELETE && loaded.partition(group) == null;
+            if (!isDeleted) {
+                start(log, ports.raftSettings());
+            }
+        }
+        tasks.forEach((group, task) -> enqueue(group, new PendingTask(task, loaded.partition(group))));
+        for (PartitionAssignment assignment : loaded.partitions().values()) {
+            GroupId group = assignment.partition().group();
+            if (loaded.placedReplicas(assignment.partition()).contains(ports.self())
+                    && !localLogs.containsKey(group)
+                    && !tasks.containsKey(group)) {
+                LOG.error(
+                        "the log of {} is gone from this data directory; the replica stays offline, because "
+                                + "voting with an empty log could lose acknowledged records",
+                        assignment);
+            }
+        }
+        schedule();
+    }
+
+    @Override
+    public void onMetadataChange(MetadataDelta delta) {
+        delta.tasksFor(ports.self()).forEach((group, task) -> {
+            PartitionAssignment assignment = delta.image().partition(group);
+            enqueue(group, new PendingTask(task, assignment));
+        });
+        schedule();
+    }
+
+    /** Leaves queued tasks for the next startup, so that shutdown does not wait for thousands of replicas. */
+    @Override
+    public void close() {
+        isClosing = true;
+    }
+
+    /** Retries deferred tasks. Call it periodically. */
+    public void retry() {
+        schedule();
+    }
+
+    private void enqueue(GroupId group, PendingTask pendingTask) {
+        synchronized (lock) {
+            pending.put(group, pendingTask);
+        }
+    }
+
+    /** Requeues a task unless a newer one has superseded it. */
+    private void defer(GroupId group, PendingTask pendingTask) {
+        synchronized (lock) {
+            pending.putIfAbsent(group, pendingTask);
+        }
+    }
+
+    private void schedule() {
+        synchronized (lock) {
+            if (scheduled || pending.isEmpty()) {
+                return;
+            }
+            scheduled = true;
+        }
+        ports.worker().execute(this::runPending);
+    }
+
+    private void runPending() {
+        if (isClosing) {
+            return;
+        }
+        // Read first: a batch taken during replay can hold tasks that later entries cancel.
+        boolean isCaughtUp = ports.isCaughtUp().getAsBoolean();
+        Map<GroupId, PendingTask> batch;
+        synchronized (lock) {
+            batch = pending;
+            pending = new LinkedHashMap<>();
+            scheduled = false;
+        }
+        try {
+            batch.forEach((group, pendingTask) -> {
+                if (pendingTask.task() == ReplicaTask.DELETE) {
+                    remove(group, pendingTask, isCaughtUp);
+                }
+            });
+            List<PartitionAssignment> toCreate = new ArrayList<>();
+            for (Map.Entry<GroupId, PendingTask> entry : batch.entrySet()) {
+                PartitionAssignment assignment = entry.getValue().assignment();
+                if (entry.getValue().task() != ReplicaTask.CREATE || assignment == null) {
+                    continue;
+                }
+                if (removing.containsKey(entry.getKey()) || removing.containsValue(directory(assignment))) {
+                    defer(entry.getKey(), entry.getValue());
+                } else if (localLogs.containsKey(entry.getKey())) {
+                    ports.images().taskDone(entry.getKey(), ReplicaTask.CREATE);
+                } else if (isCaughtUp) {
+                    toCreate.add(assignment);
+                } else {
+                    defer(entry.getKey(), entry.getValue());
+                }
+            }
+            createUnlessDiskFull(toCreate, batch);
+        } catch (IOException | RuntimeException e) {
+            ports.fatal().accept("failed to create replicas: " + e.getMessage());
+        }
+    }
+
+    private void createUnlessDiskFull(List<PartitionAssignment> assignments, Map<GroupId, PendingTask> batch)
+            throws IOException {
+        try {
+            create(assignments);
+        } catch (IOException e) {
+            LOG.warn(
+                    "Not enough disk space to create {} replicas; retrying: {}",
+                    assignments.size(),
+                    DiskFull.rethrowUnlessFull(e).getMessage());
+            for (PartitionAssignment assignment : assignments) {
+                GroupId group = assignment.partition().group();
+                defer(group, Objects.requireNonNull(batch.get(group)));
+            }
+        }
+    }
+
+    private static PartitionId directory(PartitionAssignment assignment) {
+        return new PartitionId(assignment.topic(), assignment.partition().partition());
+    }
+
+    private void create(List<PartitionAssignment> assignments) throws IOException {
+        if (assignments.isEmpty()) {
+            return;
+        }
+        List<GroupDescriptor> descriptors =
+                assignments.stream().map(this::descriptor).toList();
+        RaftSettings raft = ports.raftSettings();
+        RaftSettings late = raft.withFirstElectionTicks(NON_PREFERRED_ELECTION_TIMEOUTS * raft.electionTicksMax());
+        for (GroupLog log : ports.logs().create(descriptors)) {
+            GroupId group = log.descriptor().group();
+            start(log, late);
+            localLogs.put(group, log);
+            ports.images().taskDone(group, ReplicaTask.CREATE);
+        }
+        LOG.info("Created {} replicas", descriptors.size());
+    }
+
+    private GroupDescriptor descriptor(PartitionAssignment assignment) {
+        PartitionImage partition = assignment.partition();
+        return new GroupDescriptor(
+                partition.group(),
+                assignment.topic(),
+                assignment.topicId(),
+                partition.partition(),
+                ports.self(),
+                partition.configurationFor(ports.self()));
+    }
+
+    /** @param nonPreferred the settings to use unless this replica is the preferred leader */
+    private void start(GroupLog log, RaftSettings nonPreferred) throws IOException {
+        if (!(log instanceof PartitionLog partition)) {
+            throw new IOException("the log store holds " + log.descriptor() + ", which is not a partition log");
+        }
+        var voters = log.descriptor().initialConfiguration().voters();
+        boolean preferred = !voters.isEmpty() && voters.getFirst().equals(ports.self());
+        RaftSettings raft =
+                preferred ? ports.raftSettings().withFirstElectionTicks(FIRST_ELECTION_TICKS) : nonPreferred;
+        factory(log).start(partition, raft);
+    }
+
+    private ReplicaFactory factory(@Nullable GroupLog log) {
+        return log == null
+                ? partitions
+                : ports.internalTopics().getOrDefault(log.descriptor().topic(), partitions);
+    }
+
+    private void remove(GroupId group, PendingTask pendingTask, boolean isCaughtUp) {
+        boolean isReassignment = pendingTask.assignment() != null;
+        if (removing.containsKey(group) || (isReassignment && (!isCaughtUp || isMember(group)))) {
+            defer(group, pendingTask);
+            return;
+        }
+        GroupLog log = localLogs.get(group);
+        if (log != null) {
+            removing.put(
+                    group,
+                    new PartitionId(log.descriptor().topic(), log.descriptor().partition()));
+        }
+        Runnable whenStopped = () -> ports.worker().execute(() -> delete(group));
+        factory(log).stop(group, whenStopped);
+    }
+
+    private boolean isMember(GroupId group) {
+        return factory(localLogs.get(group)).isMember(group);
+    }
+
+    private void delete(GroupId group) {
+        if (isClosing) {
+            return;
+        }
+        try {
+            if (localLogs.remove(group) != null) {
+                ports.logs().drop(group);
+            }
+            // After a crash the log, and with it the topic name, may already be gone.
+            partitions.forget(group);
+            for (ReplicaFactory factory : ports.internalTopics().values()) {
+                factory.forget(group);
+            }
+            ports.images().taskDone(group, ReplicaTask.DELETE);
+            removing.remove(group);
+            LOG.info("removed the replica of {}", group);
+            schedule();
+        } catch (IOException | RuntimeException e) {
+            ports.fatal().accept("the replica of " + group + " cannot be removed: " + e.getMessage());
+        }
+    }
+}

@@ -1,8 +1,0 @@
-package dev.balsa.broker.compaction;
-
-/**
- * @param memoryBytes heap for the keys of one pass; only one pass runs at a time
- * @param maxBytesPerSecond limit on the bytes that passes and transfers read and write
- * @param minFreeBytes the cleaner fails rather than leave less free disk space
- */
-public record CleanerSettings(int memoryBytes, long maxBytesPerSecond, long minFreeBytes) {}

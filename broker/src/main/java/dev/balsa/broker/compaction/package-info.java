@@ -1,8 +1,0 @@
-/**
- * The log cleaner: builds each replica's compacted prefix from its segments, or copies it from peers. See {@code
- * docs/internals/compaction.md}.
- */
-@NullMarked
-package dev.balsa.broker.compaction;
-
-import org.jspecify.annotations.NullMarked;

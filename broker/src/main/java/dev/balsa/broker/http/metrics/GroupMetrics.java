@@ -1,0 +1,174 @@
+package dev.balsa.broker.http.metrics;
+
+import dev.balsa.broker.api.group.PartitionPositions;
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.coordinator.group.host.Coordinators;
+import dev.balsa.broker.coordinator.group.host.GroupCoordinator;
+import dev.balsa.broker.coordinator.group.state.Group;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.ReplicaView;
+import dev.balsa.broker.partition.Replicas;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports the consumer groups that this broker coordinates. The lag of a partition comes from the local replica if
+ * there is one. For other partitions a scrape starts a lookup at their leaders, and reports the previous one.
+ */
+public final class GroupMetrics implements MetricSource {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupMetrics.class);
+    /** Also the timeout of a lookup, so that only one is in flight. */
+    private static final long LOOKUP_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final long MAX_LOOKUP_AGE_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+    private record Cursor(String group, PartitionId partition) {}
+
+    /** Holds lags rather than log ends, which would understate the lag when compared with newer commits. */
+    private record Lookup(long startNanos, Map<Cursor, Long> lags) {}
+
+    private final Coordinators coordinators;
+    private final Replicas replicas;
+    private final MetadataSource metadata;
+    private final PartitionPositions positions;
+    private final Executor worker;
+    private final MonotonicClock clock;
+    private final int maxSeries;
+    private final AtomicLong nextLookupNanos;
+    private volatile Lookup lookup = new Lookup(0, Map.of());
+
+    /** @param worker processes the results of lookups, which arrive on event loops */
+    public GroupMetrics(
+            Coordinators coordinators,
+            Replicas replicas,
+            MetadataSource metadata,
+            PartitionPositions positions,
+            Executor worker,
+            MonotonicClock clock,
+            int maxSeries) {
+        this.coordinators = coordinators;
+        this.replicas = replicas;
+        this.metadata = metadata;
+        this.positions = positions;
+        this.worker = worker;
+        this.clock = clock;
+        this.maxSeries = maxSeries;
+        nextLookupNanos = new AtomicLong(clock.nanos());
+    }
+
+    @Override
+    public void collect(Samples samples) {
+        Map<String, Integer> states = new HashMap<>(Map.of("empty", 0, "rebalancing", 0, "stable", 0));
+        Lags lags = new Lags();
+        for (GroupCoordinator coordinator : coordinators.all()) {
+            if (coordinator.view().leads()) {
+                coordinator.state().groups().forEach((_, group) -> {
+                    states.merge(state(group), 1, Integer::sum);
+                    lags.add(group);
+                });
+            }
+        }
+        states.forEach((state, count) -> samples.add(Metric.GROUPS, count, state));
+        samples.addLargest(Metric.GROUP_LAG_RECORDS, lags.byGroupAndTopic, maxSeries);
+        samples.add(Metric.GROUP_LAG_UNKNOWN_OFFSETS, lags.unknown);
+        lookUp(lags.remoteOffsets);
+    }
+
+    private static String state(Group group) {
+        return group.members().isEmpty() ? "empty" : group.isReconciled() ? "stable" : "rebalancing";
+    }
+
+    /** The lags of one scrape. */
+    private final class Lags {
+        private final MetadataImage image = metadata.image();
+        private final Map<Cursor, Long> remoteLags = recentLookup();
+        final Map<List<String>, Long> byGroupAndTopic = new HashMap<>();
+        final Map<Cursor, Long> remoteOffsets = new HashMap<>();
+        int unknown;
+
+        void add(Group group) {
+            group.offsets().forEach((key, committed) -> {
+                TopicImage topic = image.topic(key.topicId());
+                if (topic == null || key.partition() >= topic.partitions().size()) {
+                    return;
+                }
+                long offset = committed
+                        .limitedBy(topic.partitions().get(key.partition()).cuts())
+                        .offset();
+                Long lag = find(new Cursor(group.name(), new PartitionId(topic.name(), key.partition())), offset);
+                if (lag == null) {
+                    unknown++;
+                } else {
+                    byGroupAndTopic.merge(List.of(group.name(), topic.name()), lag, Long::sum);
+                }
+            });
+        }
+
+        private @Nullable Long find(Cursor cursor, long offset) {
+            PartitionReplica replica = replicas.find(cursor.partition());
+            ReplicaView view = replica != null && replica.isMember() ? replica.view() : null;
+            if (view != null && view.leaderId() >= 0) {
+                return lag(offset, view.logStartOffset(), view.highWatermark());
+            }
+            remoteOffsets.put(cursor, offset);
+            return remoteLags.get(cursor);
+        }
+    }
+
+    private Map<Cursor, Long> recentLookup() {
+        Lookup last = lookup;
+        return clock.nanos() - last.startNanos() < MAX_LOOKUP_AGE_NANOS ? last.lags() : Map.of();
+    }
+
+    private void lookUp(Map<Cursor, Long> offsets) {
+        long nowNanos = clock.nanos();
+        long dueNanos = nextLookupNanos.get();
+        if (nowNanos - dueNanos < 0 || !nextLookupNanos.compareAndSet(dueNanos, nowNanos + LOOKUP_INTERVAL_NANOS)) {
+            return;
+        }
+        Map<PartitionId, Integer> indexes = new HashMap<>();
+        List<PartitionPositions.Query> queries = new ArrayList<>();
+        for (Cursor cursor : offsets.keySet()) {
+            if (indexes.putIfAbsent(cursor.partition(), queries.size()) == null) {
+                queries.add(
+                        new PartitionPositions.Query(cursor.partition(), OptionalLong.empty(), OptionalLong.empty()));
+            }
+        }
+        var _ = positions
+                .find(queries, nowNanos + LOOKUP_INTERVAL_NANOS)
+                .thenAcceptAsync(
+                        found -> {
+                            Map<Cursor, Long> lags = new HashMap<>();
+                            offsets.forEach((cursor, offset) -> {
+                                if (found.get(indexes.getOrDefault(cursor.partition(), -1))
+                                        instanceof Result.Ok<PartitionPositions.Position>(var log)) {
+                                    lags.put(cursor, lag(offset, log.logStartOffset(), log.highWatermark()));
+                                }
+                            });
+                            lookup = new Lookup(nowNanos, lags);
+                        },
+                        worker)
+                .exceptionally(error -> {
+                    LOG.debug("Failed to look up log ends for the consumer lag", error);
+                    return null;
+                });
+    }
+
+    private static long lag(long committedOffset, long logStartOffset, long highWatermark) {
+        return Math.max(0, highWatermark - Math.max(committedOffset, logStartOffset));
+    }
+}

@@ -1,0 +1,141 @@
+package dev.balsa.broker.http.metrics;
+
+import java.util.List;
+import java.util.Locale;
+
+/** Defines Balsa's own metrics. {@code docs/reference/metrics.md} is generated from it. */
+public enum Metric {
+    BUILD(Type.INFO, "The version of Balsa. Always 1.", "version"),
+    READY(Type.GAUGE, "1 if /readyz succeeds, otherwise 0."),
+    NODE(Type.INFO, "The identity of this node. Always 1.", "cluster_id", "node_id"),
+    STALL_SECONDS(
+            Type.GAUGE,
+            "How long the slowest event loop or disk has left a probe unanswered. Near 0 when healthy.",
+            "component"),
+
+    REQUESTS(Type.COUNTER, "Requests completed and streams closed on the client listener.", "method", "code"),
+    REQUEST_DURATION_SECONDS(
+            Type.HISTOGRAM, "Duration of unary requests, including the wait of a long poll.", "method"),
+    CLIENT_CONNECTIONS(Type.GAUGE, "Open client connections."),
+    CLIENT_MEMORY_USED_BYTES(Type.GAUGE, "Memory reserved for client requests and responses.", "budget"),
+    CLIENT_MEMORY_LIMIT_BYTES(Type.GAUGE, "Size of the budget, beyond which clients are throttled.", "budget"),
+
+    PRODUCE_RECORDS(Type.COUNTER, "Records acknowledged by partitions that this broker leads.", "topic"),
+    PRODUCE_BYTES(Type.COUNTER, "Size of the acknowledged record batches, after compression.", "topic"),
+    PRODUCE_DURATION_SECONDS(Type.HISTOGRAM, "Time from the validation of a batch to its acknowledgement.", "acks"),
+    PRODUCE_ERRORS(Type.COUNTER, "Batches that failed. Clients retry many of them.", "reason"),
+    FETCH_RECORDS(Type.COUNTER, "Records in the batches read from partitions that this broker leads.", "topic"),
+    FETCH_BYTES(Type.COUNTER, "Size of the fetched record batches, after compression.", "topic"),
+    FETCH_ERRORS(Type.COUNTER, "Partitions that failed in a fetch.", "reason"),
+
+    BROKERS(
+            Type.GAUGE,
+            "Registered nodes that are alive or down, according to the controller or, while it is unreachable, to this node's peer connections.",
+            "state"),
+    CONTROLLER_ACTIVE(Type.GAUGE, "1 on the active controller, otherwise 0."),
+    CONTROLLER_VOTERS_OUT_OF_SYNC(
+            Type.GAUGE, "On the active controller, the controllers that are unreachable or lagging; otherwise 0."),
+    METADATA_INDEX(Type.GAUGE, "The last index of the metadata log that this node has applied."),
+    TOPICS(Type.GAUGE, "Topics in the cluster, including internal ones."),
+    PARTITIONS(Type.GAUGE, "Partitions in the cluster, including those of internal topics."),
+    PARTITIONS_LEADERLESS(
+            Type.GAUGE, "Partitions in the cluster for which this node knows no live leader. Aggregate with max."),
+    PARTITIONS_UNDER_REPLICATED(
+            Type.GAUGE,
+            "Partitions led by this broker with a replica that is unreachable or seconds behind. Aggregate with sum."),
+    PARTITIONS_REASSIGNING(Type.GAUGE, "Partitions in the cluster that are being moved. Aggregate with max."),
+    REPLICAS(Type.GAUGE, "Partition replicas on this broker that are leader, follower, candidate or halted.", "role"),
+    RAFT_ELECTIONS(Type.COUNTER, "Elections that replicas on this node won or lost as candidates.", "result"),
+    PEER_CONNECTIONS_LOST(Type.COUNTER, "Raft connections to other nodes that broke."),
+    PEER_MESSAGES_DROPPED(Type.COUNTER, "Raft messages that could not be sent. Raft repeats them.", "reason"),
+
+    GROUPS(Type.GAUGE, "Consumer groups that this broker coordinates: empty, rebalancing or stable.", "state"),
+    GROUP_LAG_RECORDS(
+            Type.GAUGE,
+            "Records after the committed offsets, for groups that this broker coordinates.",
+            "group",
+            "topic"),
+    GROUP_LAG_UNKNOWN_OFFSETS(Type.GAUGE, "Committed offsets left out of the lag because the log end is not known."),
+
+    TRANSACTIONS_ENDED(
+            Type.COUNTER,
+            "Transactions that this broker ended as coordinator: committed, aborted, timed_out or aborted_by_operator.",
+            "outcome"),
+    TRANSACTIONS_OPEN(Type.GAUGE, "Open transactions that this broker coordinates."),
+    TRANSACTIONS_COMPLETING(Type.GAUGE, "Ended transactions whose markers are not yet confirmed in all partitions."),
+    TRANSACTION_OLDEST_OPEN_SECONDS(
+            Type.GAUGE, "Age of the oldest open transaction, which holds back read_committed consumers; 0 if none."),
+
+    LOG_FSYNC_DURATION_SECONDS(Type.HISTOGRAM, "Time to write and fsync one journal frame.", "directory"),
+    LOG_JOURNAL_WRITTEN_BYTES(Type.COUNTER, "Bytes written to the journal.", "directory"),
+    LOG_QUEUED_BYTES(Type.GAUGE, "Bytes submitted to the journal and not yet durable.", "directory"),
+    LOG_SIZE_BYTES(Type.GAUGE, "Size of the segments and compacted files of this broker's replicas.", "topic"),
+    LOG_CORRUPT_RANGES(Type.GAUGE, "Unreadable ranges of entries that await repair from a peer."),
+    LOG_REPAIRED_RANGES(Type.COUNTER, "Corrupt ranges repaired from peers."),
+    LOG_CLEANER_PASSES(Type.COUNTER, "Compaction passes completed."),
+    LOG_CLEANER_BYTES(
+            Type.COUNTER, "Bytes that compaction has read, written, or copied from other brokers.", "operation"),
+    LOG_CLEANER_BACKLOG_OFFSETS(Type.GAUGE, "Offsets of this broker's replicas that are due for compaction."),
+    LOG_CLEANER_FAILED_REPLICAS(Type.GAUGE, "Replicas whose last compaction attempt failed. The broker retries them."),
+    CLOCK_SKEW_SECONDS(
+            Type.GAUGE, "How far the system clock is ahead of the majority of the nodes; negative if it is behind."),
+    CLOCK_JUMP_SECONDS(Type.GAUGE, "A jump of the majority's clocks that expiry does not follow yet, or 0."),
+    RETENTION_PAUSED(
+            Type.GAUGE,
+            "1 while retention waits for the controller to confirm the topic options, or for a majority's time."),
+    DISK_STATE(Type.GAUGE, "1 for the current state: open, congested, read_only or failed.", "directory", "state"),
+    DISK_AVAILABLE_BYTES(Type.GAUGE, "Free space in the file system of a data directory.", "directory"),
+    DISK_SIZE_BYTES(Type.GAUGE, "Size of the file system of a data directory.", "directory");
+
+    /** The label value under which topics and groups beyond the configured limits are summed. */
+    public static final String OTHER = "__other";
+
+    public enum Type {
+        COUNTER,
+        GAUGE,
+        HISTOGRAM,
+        INFO
+    }
+
+    private final Type type;
+    private final String help;
+
+    @SuppressWarnings("ImmutableEnumChecker") // From List.of.
+    private final List<String> labels;
+
+    Metric(Type type, String help, String... labels) {
+        this.type = type;
+        this.help = help;
+        this.labels = List.of(labels);
+    }
+
+    public Type type() {
+        return type;
+    }
+
+    public String help() {
+        return help;
+    }
+
+    public List<String> labels() {
+        return labels;
+    }
+
+    /** The name in Prometheus. */
+    public String exposedName() {
+        return switch (type) {
+            case COUNTER -> baseName() + "_total";
+            case INFO -> baseName() + "_info";
+            case GAUGE, HISTOGRAM -> baseName();
+        };
+    }
+
+    /** The name without the suffix that the Prometheus client adds. */
+    String baseName() {
+        return "balsa_" + name().toLowerCase(Locale.ROOT);
+    }
+
+    String[] labelNames() {
+        return labels.toArray(String[]::new);
+    }
+}

@@ -1,0 +1,39 @@
+package dev.balsa.broker.http.metrics;
+
+import dev.balsa.broker.coordinator.transaction.TransactionCoordinator;
+import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
+import dev.balsa.broker.coordinator.transaction.TransactionalId;
+import java.time.InstantSource;
+import java.util.Map;
+
+/** Reports the transactions that this broker coordinates. */
+public record TransactionMetrics(TransactionCoordinators coordinators, InstantSource wallClock)
+        implements MetricSource {
+    @Override
+    public void collect(Samples samples) {
+        long nowMs = wallClock.millis();
+        long oldestMs = nowMs;
+        int open = 0;
+        int completing = 0;
+        for (TransactionCoordinator coordinator : coordinators.all()) {
+            if (!coordinator.view().leads()) {
+                continue;
+            }
+            for (Map.Entry<String, TransactionalId> entry :
+                    coordinator.state().ids().entrySet()) {
+                TransactionalId.Open transaction = entry.getValue().open();
+                if (transaction != null) {
+                    open++;
+                    oldestMs = Math.min(oldestMs, transaction.startedAtMs());
+                }
+                completing += entry.getValue().markers().size();
+            }
+        }
+        samples.add(Metric.TRANSACTIONS_OPEN, open);
+        samples.add(Metric.TRANSACTIONS_COMPLETING, completing);
+        samples.add(Metric.TRANSACTION_OLDEST_OPEN_SECONDS, (nowMs - oldestMs) / 1e3);
+        for (TransactionalId.Outcome outcome : TransactionalId.Outcome.values()) {
+            samples.add(Metric.TRANSACTIONS_ENDED, (double) coordinators.ended(outcome), Samples.label(outcome));
+        }
+    }
+}

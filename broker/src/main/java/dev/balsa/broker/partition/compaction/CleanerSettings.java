@@ -1,0 +1,8 @@
+package dev.balsa.broker.partition.compaction;
+
+/**
+ * @param memoryBytes heap for the keys of one pass; only one pass runs at a time
+ * @param maxBytesPerSecond limit on the bytes that passes and transfers read and write
+ * @param minFreeBytes the cleaner fails rather than leave less free disk space
+ */
+public record CleanerSettings(int memoryBytes, long maxBytesPerSecond, long minFreeBytes) {}

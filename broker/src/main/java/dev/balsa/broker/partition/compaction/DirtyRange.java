@@ -1,0 +1,158 @@
+package dev.balsa.broker.partition.compaction;
+
+import dev.balsa.common.compression.CompressionLevels;
+import dev.balsa.common.compression.Compressors;
+import dev.balsa.common.compression.Decompressor;
+import dev.balsa.common.record.CompressionType;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.PayloadCompressor;
+import dev.balsa.common.record.PayloadDecompressor;
+import dev.balsa.common.record.RecordBatch;
+import dev.balsa.common.record.RecordCursor;
+import dev.balsa.log.compaction.CompactedFile;
+import dev.balsa.log.compaction.CompactedFrames;
+import dev.balsa.log.entry.StoredEntry;
+import java.io.IOException;
+import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records that one pass cleans for the first time, and the decision which records of the log survive that pass. The range
+ * ends early if its keys exceed the memory limit. Not thread-safe.
+ */
+final class DirtyRange {
+    private static final PayloadDecompressor DECOMPRESSOR = new Decompressor();
+
+    /** Allows a range of this many offsets per byte of memory, so that the two bit sets take at most an eighth of it. */
+    private static final double OFFSETS_PER_BYTE = 0.5;
+
+    /** A batch without its obsolete records, and its first tombstone's offset or {@link CompactedFile#NO_TOMBSTONE}. */
+    record Cleaned(StoredEntry entry, long tombstoneOffset) {}
+
+    private final long logStartOffset;
+    private final long tombstoneHorizon;
+    private final long startOffset;
+    private final KeyMap keys;
+
+    // Indexed by the distance from the start offset. They spare the second read of the range from hashing and
+    // decompressing.
+    private final BitSet obsolete;
+    private final BitSet tombstones;
+
+    private long endOffset;
+    private long firstTombstoneOffset;
+
+    /** @param tombstoneHorizon tombstones below this offset are removed; at most {@code startOffset} */
+    DirtyRange(
+            long logStartOffset,
+            long tombstoneHorizon,
+            long startOffset,
+            long endOffset,
+            int memoryBytes,
+            SipHash hash) {
+        int offsets = (int) Math.min(endOffset - startOffset, Math.max(1, (long) (memoryBytes * OFFSETS_PER_BYTE)));
+        this.logStartOffset = logStartOffset;
+        this.tombstoneHorizon = tombstoneHorizon;
+        this.startOffset = startOffset;
+        this.endOffset = startOffset + offsets;
+        this.obsolete = new BitSet(offsets);
+        this.tombstones = new BitSet(offsets);
+        this.keys = new KeyMap(hash, offsets, memoryBytes - offsets / 4);
+    }
+
+    /** Exclusive. Final once {@link #add} has seen every batch below it. */
+    long endOffset() {
+        return endOffset;
+    }
+
+    /** Notes the keys of the next batch, which must not be aborted. */
+    void add(StoredEntry entry) throws InvalidBatchException {
+        RecordCursor record = new RecordCursor(RecordBatch.of(entry.payload()), DECOMPRESSOR);
+        while (record.next() && record.offset() < endOffset) {
+            if (record.offset() < startOffset) {
+                continue;
+            }
+            int position = (int) (record.offset() - startOffset);
+            if (!record.hasKey()) {
+                obsolete.set(position);
+            } else if (keys.isFull()) {
+                endOffset = record.offset();
+            } else {
+                int previous = keys.put(record, position);
+                if (previous != KeyMap.ABSENT) {
+                    obsolete.set(previous);
+                }
+                if (record.isTombstone()) {
+                    tombstones.set(position);
+                }
+            }
+        }
+    }
+
+    /** False if the file certainly loses no record. */
+    boolean mayChange(CompactedFile file) {
+        boolean hasCandidates = !keys.isEmpty() || !obsolete.isEmpty();
+        return (hasCandidates && file.baseOffset() < endOffset) || file.firstTombstoneOffset() < tombstoneHorizon;
+    }
+
+    /** Whether the batch loses a record. */
+    boolean changes(StoredEntry entry) throws InvalidBatchException {
+        RecordCursor record = new RecordCursor(RecordBatch.of(entry.payload()), DECOMPRESSOR);
+        while (record.next()) {
+            if (!survives(record)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns null if no record of the batch survives. */
+    @Nullable
+    Cleaned clean(StoredEntry entry) throws InvalidBatchException, IOException {
+        RecordBatch batch = RecordBatch.of(entry.payload());
+        if (batch.baseOffset() >= startOffset && batch.nextOffset() <= endOffset) {
+            int from = (int) (batch.baseOffset() - startOffset);
+            int to = (int) (batch.nextOffset() - startOffset);
+            int removed = obsolete.get(from, to).cardinality();
+            if (removed == batch.recordCount()) {
+                return null;
+            }
+            if (removed == 0) {
+                int tombstone = tombstones.get(from, to).nextSetBit(0);
+                return new Cleaned(entry, tombstone < 0 ? CompactedFile.NO_TOMBSTONE : batch.baseOffset() + tombstone);
+            }
+        }
+        firstTombstoneOffset = CompactedFile.NO_TOMBSTONE;
+        RecordBatch kept = new RecordCursor(batch, DECOMPRESSOR).retain(this::keep, DirtyRange::compressor);
+        if (kept == null) {
+            return null;
+        }
+        boolean isWhole = kept.recordCount() == batch.recordCount();
+        return new Cleaned(
+                isWhole
+                        ? entry
+                        : CompactedFrames.withBatch(entry, kept.bytes(), kept.checksum(), kept.maxTimestampMs()),
+                firstTombstoneOffset);
+    }
+
+    private boolean keep(RecordCursor record) {
+        boolean survives = survives(record);
+        if (survives && record.isTombstone()) {
+            firstTombstoneOffset = Math.min(firstTombstoneOffset, record.offset());
+        }
+        return survives;
+    }
+
+    private boolean survives(RecordCursor record) {
+        long offset = record.offset();
+        if (offset >= startOffset) {
+            return offset >= endOffset || !obsolete.get((int) (offset - startOffset));
+        }
+        boolean isExpired = record.isTombstone() && offset < tombstoneHorizon;
+        return offset >= logStartOffset && record.hasKey() && !isExpired && !keys.contains(record);
+    }
+
+    private static PayloadCompressor compressor(CompressionType type) {
+        return Compressors.of(type, CompressionLevels.DEFAULT).orElseThrow();
+    }
+}

@@ -1,0 +1,211 @@
+package dev.balsa.broker.peer.protocol;
+
+import com.google.protobuf.Any;
+import com.google.rpc.ErrorInfo;
+import com.google.rpc.RetryInfo;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.proto.v1.LeaderHint;
+import dev.balsa.proto.v1.PartitionError;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.StatusProto;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Maps a {@link Failure} to its three wire forms: a status with {@code google.rpc.ErrorInfo} and {@code
+ * RetryInfo} details, two plain trailers for clients that cannot parse details, and a {@link PartitionError}
+ * inside a response.
+ */
+public final class GrpcErrors {
+    public static final Metadata.Key<String> REASON_TRAILER =
+            Metadata.Key.of("balsa-reason", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** {@code 2@host:port;epoch=7} */
+    public static final Metadata.Key<String> LEADER_TRAILER =
+            Metadata.Key.of("balsa-leader", Metadata.ASCII_STRING_MARSHALLER);
+
+    static final String DEFINITE = "definitely_not_written";
+
+    /** A status travels twice in the trailers, once escaped, and clients accept 8 KiB of them. */
+    private static final int MAX_MESSAGE_BYTES = 1_200;
+
+    private static final int MAX_DETAIL_BYTES = 300;
+
+    private static final Logger LOG = LoggerFactory.getLogger(GrpcErrors.class);
+
+    private GrpcErrors() {}
+
+    /** Maps the failure of a whole call. */
+    public static StatusRuntimeException toException(Failure failure) {
+        ErrorInfo.Builder info = ErrorInfo.newBuilder()
+                .setReason(failure.reason().name())
+                .setDomain(ErrorReason.DOMAIN)
+                .putMetadata(DEFINITE, Boolean.toString(failure.definitelyNotWritten()));
+        failure.metadata().forEach((key, value) -> info.putMetadata(key, shorten(value, MAX_DETAIL_BYTES)));
+        Metadata trailers = new Metadata();
+        trailers.put(REASON_TRAILER, failure.reason().name());
+        LeaderAddress leader = failure.leader();
+        if (leader != null && leader.isKnown()) {
+            info.putMetadata("leader_id", Integer.toString(leader.leaderId()))
+                    .putMetadata("leader_endpoint", leader.endpoint())
+                    .putMetadata("leader_epoch", Integer.toString(leader.leaderEpoch()));
+            trailers.put(
+                    LEADER_TRAILER, leader.leaderId() + "@" + leader.endpoint() + ";epoch=" + leader.leaderEpoch());
+        }
+        com.google.rpc.Status.Builder status = com.google.rpc.Status.newBuilder()
+                .setCode(failure.reason().code().value())
+                .setMessage(shorten(failure.message(), MAX_MESSAGE_BYTES))
+                .addDetails(Any.pack(info.build()));
+        if (failure.retryAfterMs() > 0) {
+            status.addDetails(Any.pack(RetryInfo.newBuilder()
+                    .setRetryDelay(com.google.protobuf.Duration.newBuilder()
+                            .setSeconds(failure.retryAfterMs() / 1000)
+                            .setNanos((int) (failure.retryAfterMs() % 1000) * 1_000_000))
+                    .build()));
+        }
+        return StatusProto.toStatusRuntimeException(status.build(), trailers);
+    }
+
+    /** Shortens a description that would exceed the client's limit for trailers, which breaks its connection. */
+    public static Status shorten(Status status) {
+        String description = status.getDescription();
+        return description == null ? status : status.withDescription(shorten(description, MAX_MESSAGE_BYTES));
+    }
+
+    private static String shorten(String text, int maxBytes) {
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        return bytes.length <= maxBytes ? text : new String(bytes, 0, maxBytes, StandardCharsets.UTF_8) + "...";
+    }
+
+    /** Maps the failure of one partition. */
+    public static PartitionError toPartitionError(Failure failure) {
+        PartitionError.Builder error = PartitionError.newBuilder()
+                .setCode(failure.reason().code().value())
+                .setReason(failure.reason().name())
+                .setMessage(failure.message())
+                .setRetryAfterMs(failure.retryAfterMs())
+                .setDefinitelyNotWritten(failure.definitelyNotWritten())
+                .putAllMetadata(failure.metadata());
+        LeaderAddress leader = failure.leader();
+        if (leader != null) {
+            error.setLeader(toHint(leader));
+        }
+        return error.build();
+    }
+
+    public static LeaderHint toHint(LeaderAddress leader) {
+        return LeaderHint.newBuilder()
+                .setLeaderId(leader.leaderId())
+                .setEndpoint(leader.endpoint())
+                .setLeaderEpoch(leader.leaderEpoch())
+                .build();
+    }
+
+    /** Maps an exception from a handler. An unexpected one is logged and becomes {@code INTERNAL}. */
+    public static StatusRuntimeException toException(Throwable thrown) {
+        return switch (Futures.cause(thrown)) {
+            case StatusRuntimeException status -> status;
+            case CancellationException _ -> Status.CANCELLED.asRuntimeException();
+            default -> toException(Futures.failure(thrown));
+        };
+    }
+    /** Returns a callback that stores a failure in the error field of a message. */
+    public static Consumer<Failure> into(Consumer<PartitionError> setter) {
+        return failure -> setter.accept(toPartitionError(failure));
+    }
+    /**
+     * The inverse of {@link #toPartitionError}. An unknown reason becomes {@code INTERNAL}, with an unknown outcome.
+     */
+    public static Failure toFailure(PartitionError error) {
+        ErrorReason known = reasonOf(error.getReason());
+        ErrorReason reason = known == null ? ErrorReason.INTERNAL : known;
+        LeaderHint hint = error.getLeader();
+        return new Failure(
+                reason,
+                error.getMessage(),
+                error.getDefinitelyNotWritten() && reason.isDefinite(),
+                error.hasLeader()
+                        ? new LeaderAddress(hint.getLeaderId(), hint.getEndpoint(), hint.getLeaderEpoch())
+                        : null,
+                error.getRetryAfterMs(),
+                error.getMetadataMap());
+    }
+
+    /** Wraps {@link #toFailure}. */
+    public static <T> Result<T> toResult(PartitionError error) {
+        return new Result.Failed<>(toFailure(error));
+    }
+
+    /** Maps a failed call to another broker. The outcome of a write is unknown unless that broker reported it. */
+    public static Failure ofForwarded(Throwable thrown, int brokerId) {
+        Status status = Status.fromThrowable(thrown);
+        ErrorInfo info = errorInfo(thrown);
+        ErrorReason reason = info == null ? null : reasonOf(info.getReason());
+        if (info != null && reason != null) {
+            boolean definite =
+                    Boolean.parseBoolean(info.getMetadataOrDefault(DEFINITE, "false")) && reason.isDefinite();
+            String message = status.getDescription() == null ? "no message" : status.getDescription();
+            Failure failure = Failure.of(reason, "broker " + brokerId + ": " + message);
+            return definite ? failure : failure.withOutcomeUnknown();
+        }
+        return switch (status.getCode()) {
+            case DEADLINE_EXCEEDED ->
+                Failure.of(
+                        ErrorReason.COMMIT_TIMEOUT,
+                        "broker " + brokerId + " did not respond in time; the outcome is unknown");
+            case UNAVAILABLE, CANCELLED ->
+                Failure.of(
+                        ErrorReason.LEADERSHIP_LOST,
+                        "the connection to broker " + brokerId + " failed; the outcome is unknown");
+            // A starting broker serves only discovery on its peer listener, and an older one lacks newer services.
+            case UNIMPLEMENTED ->
+                Failure.of(
+                        ErrorReason.NO_LEADER,
+                        "broker " + brokerId
+                                + " is still starting or runs an older version of Balsa; wait for it or upgrade it");
+            default ->
+                Failure.of(
+                        ErrorReason.INTERNAL,
+                        "broker " + brokerId + " failed the forwarded request with " + status.getCode()
+                                + "; the outcome is unknown");
+        };
+    }
+
+    private static @Nullable ErrorInfo errorInfo(Throwable thrown) {
+        boolean hasStatus = thrown instanceof StatusRuntimeException || thrown instanceof StatusException;
+        com.google.rpc.Status status = hasStatus ? StatusProto.fromThrowable(thrown) : null;
+        if (status == null) {
+            return null;
+        }
+        for (Any detail : status.getDetailsList()) {
+            if (detail.is(ErrorInfo.class)) {
+                try {
+                    return detail.unpack(ErrorInfo.class);
+                } catch (com.google.protobuf.InvalidProtocolBufferException e) {
+                    LOG.warn("Cannot parse the error details from another broker", e);
+                }
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable ErrorReason reasonOf(String name) {
+        for (ErrorReason reason : ErrorReason.values()) {
+            if (reason.name().equals(name)) {
+                return reason;
+            }
+        }
+        return null;
+    }
+}

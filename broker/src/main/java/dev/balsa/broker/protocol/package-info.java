@@ -1,8 +1,0 @@
-/**
- * Error mapping, common messages and unary call handling, shared by the client-facing and the broker-to-broker
- * gRPC services.
- */
-@NullMarked
-package dev.balsa.broker.protocol;
-
-import org.jspecify.annotations.NullMarked;

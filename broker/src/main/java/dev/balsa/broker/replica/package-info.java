@@ -1,8 +1,0 @@
-/**
- * The replicas on this broker's disks. Creates, starts and deletes them to match the committed metadata, monitors the
- * disks, and repairs corrupt ranges from other replicas. Makes no placement decisions.
- */
-@NullMarked
-package dev.balsa.broker.replica;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,101 @@
+package dev.balsa.broker.replication.leadership;
+
+import dev.balsa.raft.GroupId;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches each Raft group's leader, as observed by local replicas or claimed by peers. The highest term wins; since a
+ * term has at most one leader, updates may be reordered or duplicated. Thread-safe.
+ */
+public final class LeadershipTable {
+    private final int selfId;
+    private final int maxGroups;
+    private final Map<GroupId, Leadership> byGroup = new ConcurrentHashMap<>();
+    private final List<Consumer<GroupId>> listeners = new CopyOnWriteArrayList<>();
+    private final AtomicLong rejected = new AtomicLong();
+    private final AtomicLong version = new AtomicLong();
+
+    /** @param maxGroups claims for further groups are rejected, so that a peer cannot exhaust memory */
+    public LeadershipTable(int selfId, int maxGroups) {
+        this.selfId = selfId;
+        this.maxGroups = maxGroups;
+    }
+
+    /**
+     * Records an observed term and leader.
+     *
+     * @param brokerId the leader of {@code term}, or {@link Leadership#UNKNOWN}
+     * @return whether the table changed
+     */
+    public boolean observe(GroupId group, int term, int brokerId) {
+        if (byGroup.size() >= maxGroups && !byGroup.containsKey(group)) {
+            rejected.incrementAndGet();
+            return false;
+        }
+        Leadership observed = new Leadership(term, brokerId);
+        boolean[] changed = new boolean[1];
+        byGroup.compute(group, (id, known) -> {
+            changed[0] = isNewer(observed, known);
+            return changed[0] || known == null ? observed : known;
+        });
+        if (changed[0]) {
+            version.incrementAndGet();
+            listeners.forEach(listener -> listener.accept(group));
+        }
+        return changed[0];
+    }
+
+    /** Returns the group's last known leadership, or null. */
+    public @Nullable Leadership leadership(GroupId group) {
+        return byGroup.get(group);
+    }
+
+    /** A number that grows after every observed change. */
+    public long version() {
+        return version.get();
+    }
+
+    /** Removes a deleted group. */
+    public void remove(GroupId group) {
+        byGroup.remove(group);
+    }
+
+    /** Groups led by this broker, with their terms. */
+    public SortedMap<GroupId, Integer> ownClaims() {
+        SortedMap<GroupId, Integer> own = new TreeMap<>();
+        byGroup.forEach((group, leadership) -> {
+            if (leadership.brokerId() == selfId) {
+                own.put(group, leadership.term());
+            }
+        });
+        return own;
+    }
+
+    /**
+     * Adds a listener that runs on the updating thread after each change and must not block. Notifications may be
+     * reordered, so it should read the current value from the table.
+     */
+    public void addListener(Consumer<GroupId> listener) {
+        listeners.add(listener);
+    }
+
+    /** Returns the number of claims rejected because the table was full. */
+    public long rejectedClaims() {
+        return rejected.get();
+    }
+
+    private static boolean isNewer(Leadership observed, @Nullable Leadership known) {
+        if (known == null || observed.term() != known.term()) {
+            return known == null || observed.term() > known.term();
+        }
+        return !known.isKnown() && observed.isKnown();
+    }
+}

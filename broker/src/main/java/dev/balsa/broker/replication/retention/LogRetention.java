@@ -1,0 +1,196 @@
+package dev.balsa.broker.replication.retention;
+
+import dev.balsa.broker.replication.time.ClusterClock;
+import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.log.entry.ControlPayload;
+import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.retention.CompactionPolicy;
+import dev.balsa.log.retention.RetentionPlan;
+import dev.balsa.log.retention.RetentionPolicy;
+import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.core.Role;
+import dev.balsa.raft.log.EntryKind;
+import dev.balsa.raft.runtime.RaftGroup;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Enforces retention on the leader by appending control entries that roll a segment or advance the log start. Each
+ * check uses only the current segments and configuration, so no state has to survive a leader change.
+ * Records are removed only after the controller has confirmed that the configuration is current. Event loop only.
+ */
+public final class LogRetention {
+    private static final Logger LOG = LoggerFactory.getLogger(LogRetention.class);
+    private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private static final int MAX_FOLLOW_UPS = 2;
+
+    /** Plans the control entries of compaction. */
+    @FunctionalInterface
+    public interface Compaction {
+        Compaction NONE = (_, _) -> Plan.NOTHING;
+
+        /** @param payload of a COMPACT entry, or null */
+        record Plan(boolean rolls, byte @Nullable [] payload) {
+            static final Plan NOTHING = new Plan(false, null);
+        }
+
+        Plan plan(CompactionPolicy policy, ClusterTime time);
+    }
+
+    /** Entries that remove records, and the policy and term for which they were planned. */
+    private record Removal(RetentionPolicy policy, int term, long logStartOffset, byte @Nullable [] compaction) {}
+
+    private final RaftGroup group;
+    private final Compaction compaction;
+    private final PartitionLog log;
+    private final ControlLog control;
+    private final ClusterClock clock;
+    private final Supplier<CompletableFuture<Boolean>> metadataBarrier;
+    private final Supplier<Optional<RetentionPolicy>> policy;
+    private final long checkNanos;
+
+    private @Nullable RetentionPolicy checkedPolicy;
+    private int checkedTerm;
+    private long lastPollNanos;
+    private boolean hasPolled;
+    private boolean isSettled;
+    private boolean isConfirming;
+    private long checkedNanos;
+    private long awaitedIndex;
+
+    /** Checks that are due without waiting for the interval. */
+    private int followUps;
+    /** The awaited entry may be truncated in a later term. */
+    private int awaitedTerm;
+
+    public LogRetention(
+            RaftGroup group, PartitionLog log, ControlLog control, RetentionPorts ports, Compaction compaction) {
+        this.compaction = compaction;
+        this.group = group;
+        this.log = log;
+        this.control = control;
+        this.clock = ports.clock();
+        this.metadataBarrier = ports.metadataBarrier();
+        this.policy = ports.policies().apply(group.id());
+        this.checkNanos = TimeUnit.MILLISECONDS.toNanos(ports.settings().checkIntervalMs());
+    }
+
+    /** Whether the last tick found nothing to wait for but the next check. */
+    public boolean isSettled() {
+        return isSettled;
+    }
+
+    /**
+     * The time until the leader of a compacted partition has to check again, whose time limits must not depend on the number of
+     * idle partitions. Otherwise {@link Long#MAX_VALUE}.
+     */
+    public long sleepNanos(long nowNanos) {
+        if (checkedPolicy == null
+                || checkedPolicy.compaction() == null
+                || group.status().role() != Role.LEADER) {
+            return Long.MAX_VALUE;
+        }
+        return Math.max(POLL_INTERVAL_NANOS, followUps > 0 ? 0 : checkedNanos + checkNanos - nowNanos);
+    }
+
+    /**
+     * Sets the segment size of an empty log ahead of the first write. The records that arrive before the first check would
+     * otherwise share one segment of the default size, which retention can only delete as a whole.
+     */
+    public void onBecomeLeader() {
+        RetentionPolicy current = log.storedOffset() == 0 ? policy.get().orElse(null) : null;
+        if (current != null && current.segmentBytes() != log.maintenance().segmentBytes()) {
+            control.append(EntryKind.ROLL, ControlPayload.roll(current.segmentBytes()));
+            awaitLastEntry();
+        }
+    }
+
+    public void tick(long nowNanos) {
+        isSettled = false;
+        if (hasPolled && nowNanos - lastPollNanos < POLL_INTERVAL_NANOS) {
+            return;
+        }
+        hasPolled = true;
+        lastPollNanos = nowNanos;
+        RaftStatus status = group.status();
+        // Wait until the previous control entries reach the segments, or they would be proposed again.
+        boolean awaits = isConfirming || (status.term() == awaitedTerm && log.storedIndex() < awaitedIndex);
+        isSettled = control.isIdle() && !awaits;
+        if (status.role() != Role.LEADER || !status.committedInTerm() || !control.isIdle() || awaits) {
+            return;
+        }
+        RetentionPolicy current = policy.get().orElse(null);
+        boolean isSame = status.term() == checkedTerm && current != null && current.equals(checkedPolicy);
+        if (current == null || (isSame && followUps == 0 && nowNanos - checkedNanos < checkNanos)) {
+            return;
+        }
+        checkedPolicy = current;
+        checkedTerm = status.term();
+        checkedNanos = nowNanos;
+        check(current);
+    }
+
+    private void check(RetentionPolicy current) {
+        ClusterTime time = clock.now();
+        RetentionPlan plan =
+                log.maintenance().retention(current, time.expiryMs(current.retentionMs()), time.plausibleUntilMs());
+        Compaction.Plan cleaning =
+                current.compaction() == null ? Compaction.Plan.NOTHING : compaction.plan(current.compaction(), time);
+        if (plan.rolls() || cleaning.rolls()) {
+            long segmentBytes = plan.rollSegmentBytes();
+            control.append(
+                    EntryKind.ROLL, segmentBytes > 0 ? ControlPayload.roll(segmentBytes) : ControlPayload.roll());
+            awaitLastEntry();
+        }
+        // A roll takes effect with the next entry, and the closed segment should not wait a whole interval after that.
+        boolean compacts = cleaning.rolls() || cleaning.payload() != null;
+        followUps = compacts ? Math.floorMod(followUps - 1, MAX_FOLLOW_UPS + 1) : 0;
+        if (plan.advancesLogStart() || cleaning.payload() != null) {
+            confirm(new Removal(current, checkedTerm, plan.logStartOffset(), cleaning.payload()));
+        }
+    }
+
+    /** The plan precedes the barrier, so it covers no record that was written after a change which the barrier misses. */
+    private void confirm(Removal removal) {
+        isConfirming = true;
+        CompletableFuture<Boolean> barrier = metadataBarrier.get();
+        if (barrier.isDone()) {
+            onConfirmed(removal, barrier.join());
+        } else {
+            isSettled = false;
+            var _ = barrier.thenAccept(isCurrent -> group.execute(() -> onConfirmed(removal, isCurrent)));
+        }
+    }
+
+    private void onConfirmed(Removal removal, boolean isCurrent) {
+        isConfirming = false;
+        RaftStatus status = group.status();
+        if (!isCurrent
+                || !policy.get().equals(Optional.of(removal.policy()))
+                || status.role() != Role.LEADER
+                || status.term() != removal.term()) {
+            // Check again without waiting for the interval.
+            checkedPolicy = null;
+            return;
+        }
+        if (removal.logStartOffset() != RetentionPlan.NONE) {
+            LOG.info("{}: deleting records before offset {}", group.id(), removal.logStartOffset());
+            control.append(EntryKind.LOG_START, ControlPayload.logStart(removal.logStartOffset()));
+        }
+        if (removal.compaction() != null) {
+            control.append(EntryKind.COMPACT, removal.compaction());
+        }
+        awaitLastEntry();
+    }
+
+    private void awaitLastEntry() {
+        awaitedIndex = group.status().lastIndex();
+        awaitedTerm = group.status().term();
+    }
+}

@@ -1,0 +1,21 @@
+package dev.balsa.broker.replication.statemachine;
+
+import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.core.RaftSettings;
+import java.io.IOException;
+
+/** Starts and stops this broker's replicas of one kind of topic. Thread-safe. */
+public interface ReplicaFactory {
+    /** Loads the replica's saved state and starts it. Blocks. */
+    void start(PartitionLog log, RaftSettings raft) throws IOException;
+
+    /** Whether the replica is running and part of its group's configuration. */
+    boolean isMember(GroupId group);
+
+    /** Stops the replica, if it runs, and calls {@code whenStopped} after its last write. */
+    void stop(GroupId group, Runnable whenStopped);
+
+    /** Deletes the saved state of a removed replica, if there is any. Blocks. */
+    void forget(GroupId group) throws IOException;
+}

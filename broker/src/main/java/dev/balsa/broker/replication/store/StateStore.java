@@ -1,0 +1,37 @@
+package dev.balsa.broker.replication.store;
+
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A small ordered key-value store. Batches are atomic across families and become durable in write order, at the latest
+ * on {@link #flush}. A crash may lose the newest unflushed batches. Thread-safe.
+ */
+public interface StateStore extends StateRows, AutoCloseable {
+    /** A column family, with its own key space. */
+    enum Family {
+        /** State of replicated state machines, keys prefixed with the group. */
+        META,
+        /** Idempotent producers of partitions, keys prefixed with the group. */
+        PRODUCERS,
+        /** Unreplicated state of this broker. */
+        LOCAL
+    }
+
+    void write(StateBatch batch) throws IOException;
+
+    /**
+     * Makes all earlier writes durable. Blocking.
+     *
+     * @throws IOException on failure; retriable if the cause is {@link dev.balsa.log.io.DiskFull}
+     */
+    void flush() throws IOException;
+
+    /** Returns the reason for a permanent failure, or null if the store is healthy. */
+    @Nullable
+    String failure();
+
+    /** Flushes and closes. */
+    @Override
+    void close() throws IOException;
+}

@@ -1,9 +1,0 @@
-package dev.balsa.broker.retention;
-
-/**
- * @param checkIntervalMs the interval between a leader's retention checks
- * @param maxPinnedBytes bytes per partition kept below the log start for followers that are catching up
- */
-public record RetentionSettings(long checkIntervalMs, long maxPinnedBytes) {
-    public static final RetentionSettings DEFAULT = new RetentionSettings(10_000, 1L << 30);
-}

@@ -1,8 +1,0 @@
-/**
- * Persists state derived from the logs, to shorten replay after a restart. Contains all RocksDB access. Must never hold
- * the only copy of any data.
- */
-@NullMarked
-package dev.balsa.broker.store;
-
-import org.jspecify.annotations.NullMarked;

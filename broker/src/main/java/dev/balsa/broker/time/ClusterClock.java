@@ -1,7 +1,0 @@
-package dev.balsa.broker.time;
-
-/** The source of time for everything that is stored or expires. Thread-safe; never blocks. */
-@FunctionalInterface
-public interface ClusterClock {
-    ClusterTime now();
-}

@@ -1,0 +1,73 @@
+package dev.balsa.broker.api.routing;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.balsa.broker.replication.leadership.LeadershipTable;
+import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Partition n is led by broker n: broker 1 is healthy, 2 unreachable and 3 dead. Partition 0 has no leader. */
+class KnownLeadersTest {
+    private final MetadataImage image = topicOfFourPartitions();
+    private final LeadershipTable table = new LeadershipTable(1, 10);
+    private final List<GroupId> needed = new ArrayList<>();
+    private final KnownLeaders leaders =
+            new KnownLeaders(() -> image, table, id -> id == 3, id -> id != 2, needed::add);
+
+    private static MetadataImage topicOfFourPartitions() {
+        UUID id = new UUID(1, 1);
+        ImageBuilder builder = new ImageBuilder(MetadataImage.EMPTY)
+                .apply(new MetadataRecord.TopicCreated("t", id, 1, new TreeMap<>()));
+        for (int partition = 0; partition < 4; partition++) {
+            builder.apply(new MetadataRecord.PartitionCreated(
+                    id, new PartitionImage(partition, group(partition), List.of(new ReplicaId(1, id)))));
+        }
+        return builder.image();
+    }
+
+    private static GroupId group(int partition) {
+        return new GroupId(partition + 1);
+    }
+
+    @BeforeEach
+    void elect() {
+        for (int id = 1; id <= 3; id++) {
+            table.observe(group(id), 1, id);
+        }
+    }
+
+    @Test
+    void requestForAPartitionWithoutAReachableLeaderHastensItsElection() {
+        for (int partition = 0; partition < 4; partition++) {
+            leaders.find(new PartitionId("t", partition));
+        }
+
+        assertEquals(List.of(group(0), group(2), group(3)), needed);
+    }
+
+    @Test
+    void metadataRequestHastensTheElectionsOfItsTopic() {
+        leaders.onRequested(Objects.requireNonNull(image.topic("t")));
+
+        assertEquals(List.of(group(0), group(2), group(3)), needed);
+    }
+
+    @Test
+    void monitoringHastensNothing() {
+        leaders.leader(group(0));
+
+        assertEquals(List.of(), needed);
+    }
+}

@@ -1,0 +1,36 @@
+package dev.balsa.broker.api.transaction;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.raft.GroupId;
+import dev.balsa.raft.ReplicaId;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class MarkerRouterTest {
+    /** Skipping its marker would leave the transaction open there for ever. */
+    @Test
+    void partitionThatIsNewerThanTheMetadataIsNotTakenForDeleted() {
+        UUID topic = new UUID(1, 1);
+        GroupId group = new GroupId(1);
+        MetadataImage created = new ImageBuilder(MetadataImage.EMPTY)
+                .apply(new TopicCreated("t", topic, 1, new TreeMap<>()))
+                .apply(new PartitionCreated(topic, new PartitionImage(0, group, List.of(new ReplicaId(1, topic)))))
+                .image();
+        MetadataImage deleted =
+                new ImageBuilder(created).apply(new TopicDeleted(topic)).image();
+
+        assertFalse(MarkerRouter.isDeleted(MetadataImage.EMPTY, group));
+        assertFalse(MarkerRouter.isDeleted(created, group));
+        assertTrue(MarkerRouter.isDeleted(deleted, group));
+    }
+}

@@ -1,0 +1,101 @@
+package dev.balsa.broker.bootstrap;
+
+import static dev.balsa.broker.bootstrap.TestNode.connect;
+import static dev.balsa.broker.bootstrap.TestNode.directory;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.proto.internal.v1.NodeState;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** Node 1 of five is restored from an older copy, and meets lagging nodes before any witness of its newer state. */
+class DivergenceTest {
+    private static final List<Integer> CONTROLLERS = List.of(3, 4, 5);
+
+    /** Indexed by node id. */
+    private final TestNode[] nodes = new TestNode[6];
+
+    @Test
+    void smallerBranchIsQuarantined() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2, 3)), 2);
+        connectAll();
+        assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK, 2, Eviction.Cause.DIVERGED), evictions());
+    }
+
+    @Test
+    void witnessRejectsThePartnerUntilItIsQuarantined() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2, 3)), 2);
+        NodeState _ = nodes[3].detector.onRequest(nodes[2].detector.request(3));
+        assertFalse(nodes[3].admits(nodes[2]));
+    }
+
+    @Test
+    void largerBranchPrevails() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(1, 2, 4)), 2, 3);
+        connectAll();
+        assertEquals(Map.of(4, Eviction.Cause.DIVERGED, 5, Eviction.Cause.DIVERGED), evictions());
+    }
+
+    @Test
+    void partnerThatSharesNoGroupWithTheRestoredNodeKeepsItsData() throws IOException {
+        restoreWithPartners(List.of(CONTROLLERS, List.of(1, 3, 4), List.of(2, 4, 5)), 2);
+        connectAll();
+        assertEquals(Map.of(1, Eviction.Cause.ROLLED_BACK), evictions());
+        assertTrue(nodes[3].admits(nodes[2]));
+    }
+
+    @Test
+    void partnerDoesNotTakeTheWordOfAWitnessWithoutProof() throws IOException {
+        form(List.of(CONTROLLERS, List.of(1, 2, 3)));
+        NodeState request = nodes[2].detector.request(3);
+        nodes[2].detector.onResponse(
+                request,
+                nodes[3].detector.onRequest(request).toBuilder()
+                        .addAbandonedBranches(nodes[1].id.incarnation().toString())
+                        .build());
+        assertEquals(Map.of(), evictions());
+    }
+
+    private void form(List<List<Integer>> groups) throws IOException {
+        TestNode.Cluster cluster = new TestNode.Cluster(groups);
+        for (int id = 1; id <= 5; id++) {
+            nodes[id] = cluster.format(directory(id, 0), "live" + id);
+        }
+        connectAll();
+    }
+
+    /** The partners are nodes 2 and up. They miss the start of node 1 that the restore then erases. */
+    private void restoreWithPartners(List<List<Integer>> groups, int... partners) throws IOException {
+        form(groups);
+        TestNode original = nodes[1].restart();
+        for (int witness = partners.length + 2; witness <= 5; witness++) {
+            connect(original, nodes[witness]);
+            nodes[witness] = nodes[witness].restart();
+        }
+        nodes[1] = nodes[1].restart();
+        for (int partner : partners) {
+            nodes[partner] = nodes[partner].restart();
+        }
+        connect(Arrays.copyOfRange(nodes, 1, partners.length + 2));
+        assertTrue(nodes[2].admits(nodes[1]));
+    }
+
+    private void connectAll() throws IOException {
+        connect(Arrays.copyOfRange(nodes, 1, 6));
+    }
+
+    private Map<Integer, Eviction.Cause> evictions() {
+        Map<Integer, Eviction.Cause> causes = new TreeMap<>();
+        for (int id = 1; id <= 5; id++) {
+            int node = id;
+            nodes[id].detector.eviction().ifPresent(eviction -> causes.put(node, eviction.cause()));
+        }
+        return causes;
+    }
+}

@@ -1,0 +1,152 @@
+package dev.balsa.broker.bootstrap;
+
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.common.net.Endpoint;
+import dev.balsa.log.crash.CrashFs;
+import dev.balsa.proto.internal.v1.DirectoryStart;
+import dev.balsa.proto.internal.v1.HistoryState;
+import dev.balsa.proto.internal.v1.NodeState;
+import dev.balsa.raft.ReplicaId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/** One start of a data directory, with its rollback detector. The test delivers every probe. */
+final class TestNode implements RollbackDetector.Host {
+    private static final Path DATA = Path.of("/data");
+
+    /** What all nodes of a test share. */
+    static final class Cluster {
+        private final List<List<Integer>> groups;
+        private long starts;
+
+        /** @param groups the voters of each Raft group, beginning with the controllers */
+        Cluster(List<List<Integer>> groups) {
+            this.groups = groups;
+        }
+
+        TestNode format(ReplicaId id, String host) throws IOException {
+            return new TestNode(this, id, host, HistoryState.getDefaultInstance());
+        }
+    }
+
+    private final Cluster cluster;
+    final ReplicaId id;
+    final String host;
+    final Map<Integer, Endpoint> listed = new TreeMap<>();
+    final CrashFs disk = new CrashFs(1);
+    final Prober prober = new Prober(
+            _ -> {
+                throw new AssertionError("the test sends the probes");
+            },
+            Runnable::run);
+    final HistoryStore store;
+    final RollbackDetector detector;
+
+    private TestNode(Cluster cluster, ReplicaId id, String host, HistoryState stored) throws IOException {
+        this.cluster = cluster;
+        this.id = id;
+        this.host = host;
+        cluster.groups.stream().flatMap(List::stream).forEach(node -> listed.put(node, Endpoint.parse("live" + node + ":1")));
+        disk.createDirectories(DATA);
+        HistoryFile file = new HistoryFile(disk, DATA);
+        file.read();
+        file.write(stored);
+        NodeState self = NodeState.newBuilder()
+                .setClusterId("cluster")
+                .setNodeId(id.brokerId())
+                .setIncarnation(id.incarnation().toString())
+                .setEndpoint(host + ":1")
+                .putAllVoters(cluster.groups.getFirst().stream()
+                        .collect(Collectors.toMap(node -> node, node -> "live" + node + ":1")))
+                .build();
+        long starts = ++cluster.starts;
+        DirectoryStart start = DirectoryStart.newBuilder()
+                .setId(starts)
+                .setTimeMs(starts)
+                .addPositions(0)
+                .build();
+        store = HistoryStore.open(disk, DATA, self, start, () -> List.of(0L));
+        detector = new RollbackDetector(self, store, prober, this, 0);
+        detector.started();
+    }
+
+    TestNode copyTo(String otherHost) throws IOException {
+        store.flush();
+        return new TestNode(cluster, id, otherHost, new HistoryFile(disk, DATA).read());
+    }
+
+    TestNode restart() throws IOException {
+        return copyTo(host);
+    }
+
+    TestNode recoverWithout(TestNode... lost) {
+        for (TestNode node : lost) {
+            store.fence(Map.of(node.id.incarnation().toString(), node.id.brokerId()));
+        }
+        return this;
+    }
+
+    void probe(TestNode peer) throws IOException {
+        NodeState request = detector.request(peer.id.brokerId());
+        NodeState response = peer.detector.onRequest(request);
+        if (detector.checkSender(response).isEmpty()) {
+            detector.onResponse(request, response);
+        }
+    }
+
+    boolean admits(TestNode peer) {
+        return detector.isAdmitted(peer.id.brokerId(), peer.detector.startId());
+    }
+
+    List<String> doubts() throws IOException {
+        detector.maintain();
+        return detector.doubts();
+    }
+
+    @Override
+    public Map<Integer, Endpoint> addresses() {
+        return listed;
+    }
+
+    @Override
+    public Map<Integer, Endpoint> listedAddresses() {
+        return listed;
+    }
+
+    @Override
+    public Collection<List<ReplicaId>> voterSets() {
+        return cluster.groups.stream()
+                .map(voters -> voters.stream().map(node -> directory(node, 0)).toList())
+                .toList();
+    }
+
+    @Override
+    public MetadataImage image() {
+        return MetadataImage.EMPTY;
+    }
+
+    @Override
+    public void admissionChanged(int nodeId, boolean admitted) {}
+
+    static void connect(TestNode... nodes) throws IOException {
+        for (int round = 0; round < 3; round++) {
+            for (TestNode caller : nodes) {
+                for (TestNode peer : nodes) {
+                    if (!caller.equals(peer)) {
+                        caller.probe(peer);
+                    }
+                }
+            }
+        }
+    }
+
+    static ReplicaId directory(int nodeId, int disk) {
+        return new ReplicaId(nodeId, new UUID(nodeId, disk));
+    }
+}

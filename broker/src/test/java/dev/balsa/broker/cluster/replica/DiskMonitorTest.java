@@ -1,0 +1,54 @@
+package dev.balsa.broker.cluster.replica;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.log.LogDirectories;
+import dev.balsa.log.LogStoreSettings;
+import dev.balsa.log.directory.DataDirectory;
+import dev.balsa.log.io.NioFileIo;
+import dev.balsa.log.segment.SegmentSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DiskMonitorTest {
+    @TempDir
+    Path directory;
+
+    @Test
+    void stateDatabaseFailureStopsBrokerOnce() throws IOException {
+        NioFileIo files = new NioFileIo();
+        DataDirectory.format(files, directory, new DataDirectory.Identity("c", 1, new UUID(1, 1), List.of()));
+        AtomicReference<String> state = new AtomicReference<>();
+        List<String> fatal = new ArrayList<>();
+        try (LogDirectories logs = LogDirectories.open(
+                files, List.of(directory), new LogStoreSettings(1 << 20, 3, new SegmentSettings(1 << 20, 4096)))) {
+            DiskMonitor monitor = new DiskMonitor(
+                    1,
+                    logs,
+                    () -> MetadataImage.EMPTY,
+                    (_, _, _, _) -> {
+                        throw new IOException("no peers");
+                    },
+                    Runnable::run,
+                    System::nanoTime,
+                    state::get,
+                    fatal::add);
+            monitor.poll();
+            assertNull(monitor.failure());
+            assertEquals(List.of(), fatal);
+            state.set("it is broken");
+            monitor.poll();
+            monitor.poll();
+            assertEquals(List.of("it is broken"), fatal);
+            assertEquals("it is broken", monitor.failure(), "determines the exit code");
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.balsa.broker.cluster.replica;
+
+import org.jspecify.annotations.NullMarked;

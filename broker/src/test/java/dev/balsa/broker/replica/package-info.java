@@ -1,4 +1,0 @@
-@NullMarked
-package dev.balsa.broker.replica;
-
-import org.jspecify.annotations.NullMarked;
