@@ -1,15 +1,16 @@
 package dev.balsa.arch;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.properties.HasName;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Layering within the broker: state machines are independent of each other, and gRPC stays at the edge. */
 class BrokerLayersTest {
@@ -18,64 +19,69 @@ class BrokerLayersTest {
     private static final String GRPC = "dev.balsa.broker.grpc..";
     private static final String PEER = "dev.balsa.broker.peer";
     private static final String TRANSPORT = "dev.balsa.broker.peer.transport";
-    private static final String PROTOCOL = "dev.balsa.broker.protocol..";
+    private static final String PROTOCOL = "dev.balsa.broker.peer.protocol..";
     private static final String SECURITY = "dev.balsa.broker.security";
     private static final String HTTP = "dev.balsa.broker.http";
-    private static final String LISTENER = "dev.balsa.broker.listener";
-    private static final String METRICS = "dev.balsa.broker.metrics";
-    private static final List<String> STATE_MACHINES =
-            List.of("dev.balsa.broker.partition..", "dev.balsa.broker.coordinator..", "dev.balsa.broker.controller..");
+    private static final String LISTENER = "dev.balsa.broker.http.listener";
+    private static final String METRICS = "dev.balsa.broker.http.metrics";
 
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
-    void stateMachinesAreIndependent(int index) {
-        String one = STATE_MACHINES.get(index);
-        String[] others =
-                STATE_MACHINES.stream().filter(machine -> !machine.equals(one)).toArray(String[]::new);
-        noClasses()
+    /** The top-level packages, from the highest layer to the lowest. */
+    private static final List<List<String>> LAYERS = List.of(
+            List.of("server"),
+            List.of("grpc", "http"),
+            List.of("bootstrap"),
+            List.of("peer"),
+            List.of("api"),
+            List.of("cluster"),
+            List.of("partition", "coordinator", "controller"),
+            List.of("replication"),
+            List.of("metadata"),
+            List.of("security"),
+            List.of("config", "error", "fault"));
+
+    @Test
+    void everyPackageIsInALayer() {
+        classes()
                 .that()
-                .resideInAPackage(one)
+                .resideInAPackage(Product.BROKER)
                 .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(others)
+                .resideInAnyPackage(packagesOf(LAYERS).toArray(String[]::new))
                 .check(Product.CLASSES);
     }
 
+    /** Also keeps the packages of one layer, such as the state machines, independent of each other. */
     @Test
-    void nothingDependsOnTheCompositionRoot() {
-        noClasses()
-                .that()
-                .resideInAPackage(Product.BROKER)
-                .and()
-                .resideOutsideOfPackage(COMPOSITION_ROOT)
-                .should()
-                .dependOnClassesThat()
-                .resideInAPackage(COMPOSITION_ROOT)
-                .check(Product.CLASSES);
+    void eachPackageUsesOnlyLowerLayers() {
+        for (int layer = 1; layer < LAYERS.size(); layer++) {
+            List<List<String>> notBelow = LAYERS.subList(0, layer + 1);
+            for (String own : packagesOf(List.of(LAYERS.get(layer))).toList()) {
+                noClasses()
+                        .that()
+                        .resideInAPackage(own)
+                        .should()
+                        .dependOnClassesThat()
+                        .resideInAnyPackage(packagesOf(notBelow)
+                                .filter(other -> !other.equals(own))
+                                .toArray(String[]::new))
+                        .check(Product.CLASSES);
+            }
+        }
     }
 
-    /** An allowlist, so that a new package is below the state machines unless it is named here. */
+    private static Stream<String> packagesOf(List<List<String>> layers) {
+        return layers.stream().flatMap(List::stream).map(name -> "dev.balsa.broker." + name + "..");
+    }
+
+    /** These share a top-level package with code that serves requests, but only carry bytes or verify peers. */
     @Test
-    void onlyUpperLayersDependOnStateMachines() {
-        String[] machines = STATE_MACHINES.toArray(String[]::new);
+    void transportAndBootstrapKnowNoRequestsOrStateMachines() {
         noClasses()
                 .that()
-                .resideInAPackage(Product.BROKER)
-                .and()
-                .resideOutsideOfPackages(machines)
-                .and()
-                .resideOutsideOfPackages(
-                        COMPOSITION_ROOT,
-                        GRPC,
-                        PEER,
-                        API,
-                        METRICS,
-                        "dev.balsa.broker.replica",
-                        "dev.balsa.broker.cluster.health",
-                        "dev.balsa.broker.cluster.recovery")
+                .resideInAnyPackage(TRANSPORT, "dev.balsa.broker.bootstrap")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(machines)
+                .resideInAnyPackage(packagesOf(List.of(List.of("api", "partition", "coordinator", "controller")))
+                        .toArray(String[]::new))
                 .check(Product.CLASSES);
     }
 
@@ -101,7 +107,7 @@ class BrokerLayersTest {
                 .that()
                 .resideOutsideOfPackage("dev.balsa.broker.fault..")
                 .and()
-                .haveNameNotMatching("dev\\.balsa\\.broker\\.(server\\.FaultInjection|api\\.FaultApi)(\\$.*)?")
+                .haveNameNotMatching("dev\\.balsa\\.broker\\.(server\\.FaultInjection|api\\.admin\\.FaultApi)(\\$.*)?")
                 .should()
                 .dependOnClassesThat(JavaClass.Predicates.resideInAPackage("dev.balsa.broker.fault..")
                         .and(HasName.Predicates.nameMatching("(?!.*[.]Fault([$].*)?$).*")))
@@ -131,28 +137,7 @@ class BrokerLayersTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
-                        "io.grpc..",
-                        "io.netty..",
-                        "com.google..",
-                        "dev.balsa.proto..",
-                        COMPOSITION_ROOT,
-                        GRPC,
-                        PEER,
-                        TRANSPORT,
-                        PROTOCOL)
-                .check(Product.CLASSES);
-    }
-
-    @Test
-    void lowerLayersDoNotCallTheApplicationLayerOrFrontEnds() {
-        noClasses()
-                .that()
-                .resideInAPackage(Product.BROKER)
-                .and()
-                .resideOutsideOfPackages(COMPOSITION_ROOT, API, GRPC, PEER, PROTOCOL, HTTP, LISTENER, METRICS)
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(API, GRPC, PEER, PROTOCOL, HTTP, LISTENER, METRICS)
+                        "io.grpc..", "io.netty..", "com.google..", "dev.balsa.proto..")
                 .check(Product.CLASSES);
     }
 
@@ -205,7 +190,7 @@ class BrokerLayersTest {
                         API,
                         LISTENER,
                         "dev.balsa.broker.error",
-                        "dev.balsa.broker.security.."))
+                        SECURITY))
                 .and(HasName.Predicates.nameMatching("(?!.*[.](AuditLog|Bytes|FeatureLevel|GroupTopic)$).*"))
                 .and(DescribedPredicate.describe("are components", type -> isComponent(type) && !type.isInterface()));
         noClasses()

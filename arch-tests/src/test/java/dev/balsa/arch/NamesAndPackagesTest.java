@@ -22,6 +22,18 @@ class NamesAndPackagesTest {
     }
 
     @Test
+    void brokerClassNamesAreUnique() {
+        Set<String> seen = new TreeSet<>();
+        assertEquals(
+                List.of(),
+                SourceTree.java().stream()
+                        .filter(source -> source.isUnder("broker/src/main"))
+                        .map(SourceTree.Source::name)
+                        .filter(name -> !name.equals(PACKAGE_INFO) && !seen.add(name))
+                        .toList());
+    }
+
+    @Test
     void mainPackagesAreDescribedAndNullMarked() {
         List<SourceTree.Source> main = SourceTree.java().stream()
                 .filter(source -> source.path().toString().contains("src/main/java"))

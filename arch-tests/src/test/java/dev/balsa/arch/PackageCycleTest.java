@@ -1,5 +1,7 @@
 package dev.balsa.arch;
 
+import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import org.junit.jupiter.api.Test;
@@ -9,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The packages of a module form layers. */
 class PackageCycleTest {
     @ParameterizedTest
-    @ValueSource(strings = {"common", "raft", "simulation", "log", "client", "cli"})
+    @ValueSource(strings = {"common", "raft", "simulation", "log", "client", "broker", "cli"})
     void packagesOfAModuleHaveNoCycle(String module) {
         slices().matching("dev.balsa." + module + ".(*)..")
                 .should()
@@ -17,9 +19,9 @@ class PackageCycleTest {
                 .check(Product.CLASSES);
     }
 
-    /** Checks each subpackage separately, since those of {@code cluster} and {@code peer} belong to different layers. */
+    /** {@code BrokerApi} gathers the subpackages of {@code api}, which use the other types of its package. */
     @Test
-    void brokerPackagesHaveNoCycle() {
-        slices().matching("dev.balsa.broker.(**)").should().beFreeOfCycles().check(Product.CLASSES);
+    void brokerSubpackagesHaveNoCycle() {
+        slices().matching("dev.balsa.broker.(**)").should().beFreeOfCycles().ignoreDependency(simpleName("BrokerApi"), alwaysTrue()).check(Product.CLASSES);
     }
 }

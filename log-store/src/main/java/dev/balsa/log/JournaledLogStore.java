@@ -31,7 +31,7 @@ import dev.balsa.log.write.StoreFailure;
 import dev.balsa.log.write.StoreWriter;
 import dev.balsa.log.write.SyncGauge;
 import dev.balsa.log.write.SyncTimes;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
@@ -399,7 +399,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     }
 
     /** Drops a group durably and deletes its files. Blocks. The group must receive no further writes. */
-    public void drop(GroupId group) throws IOException {
+    public void drop(RaftGroupId group) throws IOException {
         synchronized (adminLock) {
             ReplicaLog log = replicas.get(group);
             if (log == null) {
@@ -490,7 +490,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     }
 
     /** Returns null if there is no such group. Thread-safe. */
-    public @Nullable PartitionLog log(GroupId group) {
+    public @Nullable PartitionLog log(RaftGroupId group) {
         return replicas.get(group);
     }
 

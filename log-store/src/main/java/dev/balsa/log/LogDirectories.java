@@ -4,7 +4,7 @@ import dev.balsa.log.directory.DirectorySet;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.replica.ReplicaLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;
 import dev.balsa.raft.runtime.LogJournal;
@@ -111,7 +111,7 @@ public final class LogDirectories implements LogStore {
 
     /** Rejects duplicate replicas: the stale copy lacks later votes and entries, and cannot be identified. */
     private static void requireDistinct(List<JournaledLogStore> stores) throws IOException {
-        Map<GroupId, JournaledLogStore> owners = new TreeMap<>();
+        Map<RaftGroupId, JournaledLogStore> owners = new TreeMap<>();
         for (JournaledLogStore store : stores) {
             for (GroupLog log : store.groups()) {
                 GroupDescriptor descriptor = log.descriptor();
@@ -152,7 +152,7 @@ public final class LogDirectories implements LogStore {
                 JournaledLogStore store = existing == null ? chooseStore(descriptor, assignments) : existing;
                 Objects.requireNonNull(assignments.get(store)).add(descriptor);
             }
-            Map<GroupId, GroupLog> created = new TreeMap<>();
+            Map<RaftGroupId, GroupLog> created = new TreeMap<>();
             for (Map.Entry<JournaledLogStore, List<GroupDescriptor>> entry : assignments.entrySet()) {
                 for (GroupLog log : entry.getKey().create(entry.getValue())) {
                     created.put(log.descriptor().group(), log);
@@ -166,7 +166,7 @@ public final class LogDirectories implements LogStore {
 
     private JournaledLogStore chooseStore(
             GroupDescriptor descriptor, Map<JournaledLogStore, List<GroupDescriptor>> assignments) {
-        if (descriptor.group().equals(GroupId.METADATA)) {
+        if (descriptor.group().equals(RaftGroupId.METADATA)) {
             return stores.getFirst();
         }
         List<JournaledLogStore> writable = stores.stream()
@@ -179,7 +179,7 @@ public final class LogDirectories implements LogStore {
                         .orElseThrow();
     }
 
-    private @Nullable JournaledLogStore storeOf(GroupId group) {
+    private @Nullable JournaledLogStore storeOf(RaftGroupId group) {
         for (JournaledLogStore store : stores) {
             if (store.log(group) != null) {
                 return store;
@@ -189,7 +189,7 @@ public final class LogDirectories implements LogStore {
     }
 
     @Override
-    public void drop(GroupId group) throws IOException {
+    public void drop(RaftGroupId group) throws IOException {
         JournaledLogStore store = storeOf(group);
         if (store != null) {
             store.drop(group);
@@ -210,7 +210,7 @@ public final class LogDirectories implements LogStore {
     }
 
     /** Returns null if there is no such group. Thread-safe. */
-    public @Nullable PartitionLog log(GroupId group) {
+    public @Nullable PartitionLog log(RaftGroupId group) {
         JournaledLogStore store = storeOf(group);
         return store == null ? null : store.log(group);
     }

@@ -10,7 +10,7 @@ import dev.balsa.log.recovery.DirectEntryTracker;
 import dev.balsa.log.segment.EntryRefs;
 import dev.balsa.log.segment.SegmentInspection;
 import dev.balsa.log.segment.SegmentPosition;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
@@ -52,7 +52,7 @@ public final class StoreInspection implements AutoCloseable {
             return new Replica(descriptor, position, sinceLsn, tracker.after(group(), position, sinceLsn));
         }
 
-        public GroupId group() {
+        public RaftGroupId group() {
             return descriptor.group();
         }
 
@@ -83,7 +83,7 @@ public final class StoreInspection implements AutoCloseable {
 
     /** Replicas that exist, by id. */
     public List<Replica> replicas() throws IOException {
-        Map<GroupId, Replica> replicas = new TreeMap<>();
+        Map<RaftGroupId, Replica> replicas = new TreeMap<>();
         DirectEntryTracker tracker = new DirectEntryTracker();
         journal.frames((frame, records) -> {
             for (JournalRecord record : records) {

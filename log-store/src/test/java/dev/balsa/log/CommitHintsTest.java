@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.replica.ReplicaLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +15,7 @@ class CommitHintsTest {
         StoreFixture fixture = new StoreFixture(StoreFixture.SMALL);
         ReplicaLog dropped = (ReplicaLog) fixture.create(1);
         fixture.fill(dropped, 1, 3, 100);
-        fixture.store().drop(new GroupId(1));
+        fixture.store().drop(new RaftGroupId(1));
         assertTrue(dropped.awaitsHint.get());
 
         fixture.fill(fixture.create(2), 1, 200, 8 << 10);

@@ -17,7 +17,7 @@ import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.log.write.SegmentWriter;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.Entry;
@@ -62,7 +62,7 @@ class JournaledLogStoreTest {
 
     private static GroupDescriptor descriptor(long group, String topic, int partition) {
         return new GroupDescriptor(
-                new GroupId(group), topic, new UUID(9, group), partition, SELF, Configuration.ofVoters(List.of(SELF)));
+                new RaftGroupId(group), topic, new UUID(9, group), partition, SELF, Configuration.ofVoters(List.of(SELF)));
     }
 
     private static PartitionLog create(JournaledLogStore store, GroupDescriptor descriptor) throws IOException {
@@ -393,15 +393,15 @@ class JournaledLogStoreTest {
         LogWriter writer = store.openWriter(listener);
         writer.append(log, write(data(1, 100)));
         runUntilIdle(store);
-        store.drop(new GroupId(1));
-        store.drop(new GroupId(1));
+        store.drop(new RaftGroupId(1));
+        store.drop(new RaftGroupId(1));
         assertEquals(List.of(), disk.list(DIRECTORY.resolve("topics")));
         create(store, descriptor(2, "t", 0));
         store.close();
         disk = disk.afterKill();
         store = open(SMALL);
         assertEquals(1, store.groups().size());
-        assertEquals(new GroupId(2), store.groups().getFirst().descriptor().group());
+        assertEquals(new RaftGroupId(2), store.groups().getFirst().descriptor().group());
         assertEquals(0, store.groups().getFirst().recovered().lastIndex());
         store.close();
     }

@@ -12,7 +12,7 @@ import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.directory.Provisioning;
 import dev.balsa.log.entry.TestEntries;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.runtime.GroupDescriptor;
@@ -76,7 +76,7 @@ class LogDirectoriesTest {
 
     private static Path directoryOf(LogDirectories logs, long group) {
         List<Path> directories = logs.stores().stream()
-                .filter(store -> store.log(new GroupId(group)) != null)
+                .filter(store -> store.log(new RaftGroupId(group)) != null)
                 .map(JournaledLogStore::directory)
                 .toList();
         assertEquals(1, directories.size(), "directories of " + group + ": " + directories);
@@ -86,8 +86,8 @@ class LogDirectoriesTest {
     @Test
     void newReplicasGoToLeastLoadedDirectory() throws IOException {
         LogDirectories logs = open();
-        logs.create(List.of(StoreFixture.descriptor(GroupId.METADATA.value())));
-        assertEquals(A, directoryOf(logs, GroupId.METADATA.value()), "the metadata group is in the first directory");
+        logs.create(List.of(StoreFixture.descriptor(RaftGroupId.METADATA.value())));
+        assertEquals(A, directoryOf(logs, RaftGroupId.METADATA.value()), "the metadata group is in the first directory");
         List<GroupLog> created = logs.create(descriptors(5, 6, 7, 8, 9));
         assertEquals(
                 List.of(5L, 6L, 7L, 8L, 9L),
@@ -97,8 +97,8 @@ class LogDirectoriesTest {
                 logs.stores().stream().map(JournaledLogStore::groupCount).toList());
         for (long dropped : new long[] {5, 8}) {
             // The directory that loses replicas is refilled first.
-            logs.drop(new GroupId(dropped));
-            assertNull(logs.log(new GroupId(dropped)));
+            logs.drop(new RaftGroupId(dropped));
+            assertNull(logs.log(new RaftGroupId(dropped)));
         }
         logs.create(descriptors(10, 11));
         assertEquals(
@@ -113,7 +113,7 @@ class LogDirectoriesTest {
         Map<Long, Path> before = Map.of(1L, directoryOf(logs, 1), 2L, directoryOf(logs, 2), 3L, directoryOf(logs, 3));
         List<GroupLog> again = logs.create(descriptors(3, 1, 4));
         assertEquals(before.get(3L), directoryOf(logs, 3));
-        assertSame(logs.log(new GroupId(3)), again.getFirst());
+        assertSame(logs.log(new RaftGroupId(3)), again.getFirst());
         logs.close();
         disk = disk.afterPowerCut(new SplittableRandom(3));
         LogDirectories next = open();
@@ -135,7 +135,7 @@ class LogDirectoriesTest {
                 attempt -> attempt.operation() == DiskOperation.CREATE
                         && attempt.path().startsWith(C));
         assertThrows(IOException.class, () -> logs.create(descriptors(1, 2, 3)));
-        assertNotNull(logs.log(new GroupId(1)));
+        assertNotNull(logs.log(new RaftGroupId(1)));
         Path first = directoryOf(logs, 1);
         logs.create(descriptors(1, 2, 3));
         assertEquals(first, directoryOf(logs, 1));

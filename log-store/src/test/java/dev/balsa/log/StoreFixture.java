@@ -8,7 +8,7 @@ import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.log.write.SegmentWriter;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.Entry;
@@ -95,7 +95,7 @@ public final class StoreFixture {
 
     static GroupDescriptor descriptor(long group) {
         return new GroupDescriptor(
-                new GroupId(group), "t", new UUID(9, group), (int) group, SELF, Configuration.ofVoters(List.of(SELF)));
+                new RaftGroupId(group), "t", new UUID(9, group), (int) group, SELF, Configuration.ofVoters(List.of(SELF)));
     }
 
     public PartitionLog create(long group) throws IOException {

@@ -9,7 +9,7 @@ import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.SegmentSettings;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.membership.Configuration;
@@ -90,11 +90,11 @@ final class StoreHistory implements WriterListener {
     private long nowNanos;
     private long nextGroup;
 
-    private final Map<GroupId, ModelGroup> groups = new TreeMap<>();
+    private final Map<RaftGroupId, ModelGroup> groups = new TreeMap<>();
     /** Groups whose create or drop was in flight at the crash; either outcome is valid. */
-    private final Map<GroupId, ModelGroup> uncertain = new TreeMap<>();
+    private final Map<RaftGroupId, ModelGroup> uncertain = new TreeMap<>();
 
-    private final Set<GroupId> dropped = new HashSet<>();
+    private final Set<RaftGroupId> dropped = new HashSet<>();
     private final Deque<Ticket> tickets = new ArrayDeque<>();
     private long acknowledgedTicket;
     private long submittedTicket;
@@ -233,7 +233,7 @@ final class StoreHistory implements WriterListener {
             long id = nextGroup++;
             ReplicaId other = new ReplicaId(2, new UUID(5, id));
             GroupDescriptor descriptor = new GroupDescriptor(
-                    new GroupId(id),
+                    new RaftGroupId(id),
                     "topic",
                     new UUID(9, id / 3),
                     (int) id % 5,
@@ -270,7 +270,7 @@ final class StoreHistory implements WriterListener {
         }
         List<ModelGroup> all = new ArrayList<>(groups.values());
         ModelGroup group = all.get(random.nextInt(all.size()));
-        GroupId id = group.descriptor.group();
+        RaftGroupId id = group.descriptor.group();
         groups.remove(id);
         uncertain.put(id, group);
         try {
@@ -354,9 +354,9 @@ final class StoreHistory implements WriterListener {
         JournaledLogStore opened = JournaledLogStore.openManual(disk, DIRECTORY, SETTINGS, () -> nowNanos);
         totals.tornTails += opened.recoveryReport().tornFrame() ? 1 : 0;
         // The checks below do not write, so a scheduled power cut cannot fire during them.
-        Set<GroupId> found = new HashSet<>();
+        Set<RaftGroupId> found = new HashSet<>();
         for (GroupLog log : opened.groups()) {
-            GroupId id = log.descriptor().group();
+            RaftGroupId id = log.descriptor().group();
             found.add(id);
             assertTrue(!dropped.contains(id), "a dropped group came back");
             ModelGroup group = groups.get(id);
@@ -368,10 +368,10 @@ final class StoreHistory implements WriterListener {
             group.verifyRecovered((PartitionLog) log);
             totals.retirements += group.state().baseIndex() > 0 ? 1 : 0;
         }
-        for (GroupId id : groups.keySet()) {
+        for (RaftGroupId id : groups.keySet()) {
             assertTrue(found.contains(id), () -> "group " + id + " is gone");
         }
-        for (GroupId id : uncertain.keySet()) {
+        for (RaftGroupId id : uncertain.keySet()) {
             if (!found.contains(id)) {
                 dropped.add(id);
             }

@@ -2,7 +2,7 @@ package dev.balsa.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -18,8 +18,8 @@ class StoreInspectionTest {
         for (long group = 1; group <= 3; group++) {
             fixture.create(group);
         }
-        fixture.store().drop(new GroupId(1));
-        fixture.store().drop(new GroupId(2));
+        fixture.store().drop(new RaftGroupId(1));
+        fixture.store().drop(new RaftGroupId(2));
         fixture.create(2);
         fixture.store().close();
         try (StoreInspection inspection = StoreInspection.open(fixture.disk, StoreFixture.DIRECTORY)) {

@@ -8,7 +8,7 @@ import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.NioFileIo;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.SegmentSettings;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.membership.Configuration;
@@ -110,7 +110,7 @@ class StoreThreadsTest {
             List<GroupDescriptor> descriptors = new ArrayList<>();
             for (int i = 0; i < GROUPS; i++) {
                 descriptors.add(new GroupDescriptor(
-                        new GroupId(i), "t", new UUID(9, 9), i, SELF, Configuration.ofVoters(List.of(SELF))));
+                        new RaftGroupId(i), "t", new UUID(9, 9), i, SELF, Configuration.ofVoters(List.of(SELF))));
             }
             List<GroupLog> logs = store.create(descriptors);
             logs.forEach(GroupLog::recovered);

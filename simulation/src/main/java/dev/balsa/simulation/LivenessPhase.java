@@ -124,7 +124,7 @@ final class LivenessPhase {
                         + environment.disk().readMaxUs()
                         + environment.disk().fsyncMaxUs()
                         + 2 * environment.network().latencyMaxUs()
-                        + 2 * environment.host().turnDelayMaxUs());
+                        + 2 * environment.host().iterationDelayMaxUs());
     }
 
     // ---- members ------------------------------------------------------------------------------------------------

@@ -1,7 +1,7 @@
 package dev.balsa.bench.density;
 
-import dev.balsa.chaos.virtual.VirtualScale;
-import dev.balsa.chaos.virtual.VirtualScale.Traffic;
+import dev.balsa.chaos.simulated.SimulatedScale;
+import dev.balsa.chaos.simulated.SimulatedScale.Traffic;
 import java.util.List;
 import java.util.Map;
 
@@ -26,7 +26,7 @@ public final class Scaling {
     }
 
     private static void measure(int brokers, Report report) {
-        VirtualScale cluster = new VirtualScale(
+        SimulatedScale cluster = new SimulatedScale(
                 SEED, brokers, started -> System.err.println("started " + started + " of " + brokers + " brokers"));
         int partitions = brokers * PARTITIONS_PER_BROKER;
         report.add("Partitions", partitions);
@@ -39,7 +39,7 @@ public final class Scaling {
         add(report, "With idle partitions", total(idle));
         idle.forEach(
                 (method, traffic) -> add(report, "of which " + method.substring(method.lastIndexOf('.') + 1), traffic));
-        report.add("Until all partitions have a leader after a kill, virtual ms", (double) cluster.failOver());
+        report.add("Until all partitions have a leader after a kill, simulated ms", (double) cluster.failOver());
     }
 
     private static Traffic total(Map<String, Traffic> byMethod) {

@@ -1,11 +1,11 @@
 package dev.balsa.bench.groups;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
-import dev.balsa.raft.runtime.HostPorts;
+import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.lang.management.ManagementFactory;
@@ -32,7 +32,7 @@ final class HostUnderTest implements AutoCloseable {
     HostUnderTest(ReplicaId self) {
         this.self = self;
         long[] before = THREADS.getAllThreadIds();
-        HostPorts ports = new HostPorts(
+        HostDependencies dependencies = new HostDependencies(
                 store,
                 link,
                 System::nanoTime,
@@ -41,7 +41,7 @@ final class HostUnderTest implements AutoCloseable {
                 cause -> {
                     throw new IllegalStateException(cause);
                 });
-        host = MultiRaftHost.threaded(HostSettings.DEFAULT, ports);
+        host = MultiRaftHost.threaded(HostSettings.DEFAULT, dependencies);
         loops = LongStream.of(THREADS.getAllThreadIds())
                 .filter(thread -> LongStream.of(before).noneMatch(other -> other == thread))
                 .toArray();
@@ -60,7 +60,7 @@ final class HostUnderTest implements AutoCloseable {
         boolean isFirst = voters.get(group % voters.size()).equals(self);
         RaftSettings settings = RaftSettings.DEFAULT.withFirstElectionTicks(isFirst ? EARLY_TICKS : 0);
         GroupDescriptor descriptor = new GroupDescriptor(
-                new GroupId(group), "idle", new UUID(0, 1), group, self, Configuration.ofVoters(voters));
+                new RaftGroupId(group), "idle", new UUID(0, 1), group, self, Configuration.ofVoters(voters));
         host.start(store.newLog(descriptor), settings, ENTRIES, 0, handle -> new IdleListener(ready, roleChanges));
     }
 

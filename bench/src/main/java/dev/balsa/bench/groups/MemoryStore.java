@@ -1,6 +1,6 @@
 package dev.balsa.bench.groups;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
@@ -37,7 +37,7 @@ final class MemoryStore implements LogStore, LogJournal {
     }
 
     @Override
-    public void drop(GroupId group) {}
+    public void drop(RaftGroupId group) {}
 
     @Override
     public List<LogJournal> journals() {

@@ -5,7 +5,7 @@ import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.Entry;
@@ -89,7 +89,7 @@ final class StoreLoad implements AutoCloseable {
         List<GroupDescriptor> descriptors = new ArrayList<>();
         for (int i = 0; i < groups; i++) {
             descriptors.add(new GroupDescriptor(
-                    new GroupId(i + 1), "bench", new UUID(2, 2), i, SELF, Configuration.ofVoters(List.of(SELF))));
+                    new RaftGroupId(i + 1), "bench", new UUID(2, 2), i, SELF, Configuration.ofVoters(List.of(SELF))));
         }
         for (GroupLog log : store.create(descriptors)) {
             log.recovered();

@@ -1,7 +1,7 @@
 /**
  * The application layer: all client request logic, on plain Java types. A front end (such as gRPC) decodes a
  * request, calls one of the {@code *Api} classes with a {@link dev.balsa.broker.api.RequestContext}, and encodes
- * the result.
+ * the result. {@link dev.balsa.broker.api.BrokerApi} holds them all; each lives in the subpackage of its feature.
  *
  * <p>API methods are thread-safe and never block. They throw {@link dev.balsa.broker.error.FailureException} for
  * an invalid request, and report all other errors through the returned future or per partition. Futures may

@@ -2,10 +2,11 @@ package dev.balsa.broker.bootstrap;
 
 import dev.balsa.broker.bootstrap.BranchChecker.Verdict;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.peer.VerifiedDirectories;
 import dev.balsa.broker.peer.transport.PeerAdmission;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.io.DiskFull;
-import dev.balsa.proto.internal.v1.DirectoryHistory;
+import dev.balsa.proto.internal.v1.DirectoryLineage;
 import dev.balsa.proto.internal.v1.NodeState;
 import dev.balsa.proto.internal.v1.PeerHello;
 import dev.balsa.raft.ReplicaId;
@@ -28,10 +29,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Exchanges directory histories with the other members of the cluster. It decides when this node may start its replicas,
+ * Exchanges directory lineages with the other members of the cluster. It decides when this node may start its replicas,
  * which peers may open Raft connections, and whether this node has to give up its identity.
  */
-public final class RollbackDetector implements Discovery, PeerAdmission {
+public final class RollbackDetector implements Discovery, PeerAdmission, VerifiedDirectories {
     private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);
     private static final int FLUSH_INTERVAL_MS = 250;
     private static final int GOSSIP_INTERVAL_MS = 2_000;
@@ -67,14 +68,14 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     private record Announcement(String endpoint, String incarnation) {}
 
     private final NodeState self;
-    private final HistoryStore store;
+    private final LineageStore store;
     private final Prober prober;
     private final Host host;
     private final BranchChecker branches;
     private final long checkUntilMs;
     private final long retryMs;
     private final Map<Integer, Long> failingSinceMs = new TreeMap<>();
-    private final Map<Integer, DirectoryHistory> admitted = new ConcurrentSkipListMap<>();
+    private final Map<Integer, DirectoryLineage> admitted = new ConcurrentSkipListMap<>();
     private final Map<Integer, Contact> contacts = new TreeMap<>();
     private final Map<Integer, Announcement> announced = new TreeMap<>();
     private final Map<Integer, ForeignNode> foreign = new TreeMap<>();
@@ -89,7 +90,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     private @Nullable Eviction eviction;
 
     /** @param checkTimeoutMs how long to retry unreachable peers before starting without them */
-    public RollbackDetector(NodeState self, HistoryStore store, Prober prober, Host host, long checkTimeoutMs) {
+    public RollbackDetector(NodeState self, LineageStore store, Prober prober, Host host, long checkTimeoutMs) {
         this.self = self;
         this.store = store;
         this.prober = prober;
@@ -132,20 +133,20 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         return doubts;
     }
 
-    /** Returns whether this start of a peer may replicate with this node. Any thread. */
+    @Override
     public boolean isAdmitted(int nodeId, long startId) {
-        DirectoryHistory peer = admitted.get(nodeId);
-        return peer != null && Lineage.lastStart(peer).getId() == startId;
+        DirectoryLineage peer = admitted.get(nodeId);
+        return peer != null && LineageRelation.lastStart(peer).getId() == startId;
     }
 
-    /** Returns whether a data directory is fenced on this node. Any thread. */
+    @Override
     public boolean isFenced(ReplicaId directory) {
         return store.fenced().containsKey(directory.incarnation().toString());
     }
 
     /** Returns the random id of this start. Any thread. */
     public long startId() {
-        return Lineage.lastStart(store.own()).getId();
+        return LineageRelation.lastStart(store.own()).getId();
     }
 
     /** Returns whether every peer has responded or is unreachable. A majority is not enough: one peer may be the only witness. */
@@ -213,7 +214,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
     }
 
     /**
-     * Returns when a peer receives all histories again. In a large cluster the peers take turns and pass on what they
+     * Returns when a peer receives all lineages again. In a large cluster the peers take turns and pass on what they
      * learn, since a message grows with the square of the number of nodes.
      *
      * @param phase spreads the peers over the intervals
@@ -240,13 +241,13 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
             return;
         }
         reportedDecommissioned |=
-                response.getDecommissioned() && store.lineage(response.getHistory()) instanceof Lineage.Continues;
+                response.getDecommissioned() && store.relation(response.getLineage()) instanceof LineageRelation.Continues;
         if (response.getIdInUse()) {
             reportingDuplicate.add(id);
         }
         receive(
                 response,
-                request.getHistory().getPartnersMap().equals(store.own().getPartnersMap()));
+                request.getLineage().getPartnersMap().equals(store.own().getPartnersMap()));
     }
 
     @Override
@@ -277,9 +278,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
 
     @Override
     public PeerHello stamp(PeerHello hello) {
-        DirectoryHistory own = store.own();
+        DirectoryLineage own = store.own();
         return hello.toBuilder()
-                .setStartId(Lineage.lastStart(own).getId())
+                .setStartId(LineageRelation.lastStart(own).getId())
                 .addAllJournalPositions(own.getPositionsList())
                 .build();
     }
@@ -293,17 +294,17 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
             // An older version, during a rolling upgrade.
             return true;
         }
-        DirectoryHistory peer = admitted.get(hello.getBrokerId());
+        DirectoryLineage peer = admitted.get(hello.getBrokerId());
         // A VM that resumes from a memory snapshot has the admitted start id, but older positions.
         return peer != null
-                && Lineage.lastStart(peer).getId() == hello.getStartId()
-                && Lineage.reaches(hello.getJournalPositionsList(), peer.getPositionsList());
+                && LineageRelation.lastStart(peer).getId() == hello.getStartId()
+                && LineageRelation.reaches(hello.getJournalPositionsList(), peer.getPositionsList());
     }
 
     private NodeState.Builder state(int receiverId, boolean complete) {
         NodeState.Builder state = self.toBuilder()
                 .setReceiverId(receiverId)
-                .setHistory(store.own())
+                .setLineage(store.own())
                 .putAllFenced(store.fenced());
         MetadataImage image = host.image();
         for (int id : image.membership().controllers()) {
@@ -375,13 +376,13 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         announced.put(peer.getNodeId(), new Announcement(peer.getEndpoint(), peer.getIncarnation()));
         // The controllers may have changed while this node was away, or since its configuration was written.
         peer.getControllersMap().forEach((id, endpoint) -> announced.putIfAbsent(id, new Announcement(endpoint, "")));
-        Lineage lineage = store.lineage(peer.getHistory());
-        if (lineage instanceof Lineage.Forked fork) {
-            onRollbackOf(peer.getHistory(), fork);
+        LineageRelation relation = store.relation(peer.getLineage());
+        if (relation instanceof LineageRelation.Forked fork) {
+            onRollbackOf(peer.getLineage(), fork);
         }
         boolean current = true;
         List<String> abandoned = new ArrayList<>();
-        for (DirectoryHistory known : peer.getKnownList()) {
+        for (DirectoryLineage known : peer.getKnownList()) {
             if (known.getIncarnation().equals(self.getIncarnation())) {
                 current = checkOwn(known, peer.getNodeId(), informed);
             } else if (checkThirdParty(known, peer)) {
@@ -395,50 +396,50 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
                 && eviction == null
                 && peer.getRunning()
                 && !peer.getIdInUse()
-                && lineage instanceof Lineage.Continues) {
+                && relation instanceof LineageRelation.Continues) {
             accept(peer);
         }
         return eviction == null ? abandoned : List.of();
     }
 
-    private boolean checkOwn(DirectoryHistory remembered, int witness, boolean informed) {
-        Lineage lineage = Lineage.of(remembered, store.own());
-        if (lineage instanceof Lineage.Continues) {
+    private boolean checkOwn(DirectoryLineage remembered, int witness, boolean informed) {
+        LineageRelation relation = LineageRelation.of(remembered, store.own());
+        if (relation instanceof LineageRelation.Continues) {
             return true;
         }
         // If this node has already taken part again, the witness first decides whether its own logs have diverged.
         if (informed
-                || !(lineage instanceof Lineage.Forked fork)
+                || !(relation instanceof LineageRelation.Forked fork)
                 || fork.partners().isEmpty()) {
             evict(
                     Eviction.Cause.ROLLED_BACK,
                     "the data directory was restored from an older copy or lost synced writes: node " + witness
                             + " saw it reach journal positions " + remembered.getPositionsList()
                             + " in the run that began at "
-                            + Instant.ofEpochMilli(Lineage.lastStart(remembered).getTimeMs()));
+                            + Instant.ofEpochMilli(LineageRelation.lastStart(remembered).getTimeMs()));
         }
         return false;
     }
 
-    /** Returns whether the peer that remembers this history has to abandon its logs because of it. */
-    private boolean checkThirdParty(DirectoryHistory history, NodeState peer) {
+    /** Returns whether the peer that remembers this lineage has to abandon its logs because of it. */
+    private boolean checkThirdParty(DirectoryLineage lineage, NodeState peer) {
         // A node that never met a directory cannot tell which of its branches the local logs follow.
-        if (store.peer(history.getIncarnation()) == null || store.fenced().containsKey(history.getIncarnation())) {
+        if (store.peer(lineage.getIncarnation()) == null || store.fenced().containsKey(lineage.getIncarnation())) {
             return false;
         }
-        Lineage lineage = store.lineage(history);
-        if (lineage instanceof Lineage.Continues) {
-            store.remember(history);
-        } else if (lineage instanceof Lineage.Forked fork && fork.later()) {
+        LineageRelation relation = store.relation(lineage);
+        if (relation instanceof LineageRelation.Continues) {
+            store.remember(lineage);
+        } else if (relation instanceof LineageRelation.Forked fork && fork.later()) {
             List<Integer> controllers = host.image()
                     .membership()
                     .controllersOr(List.copyOf(self.getVotersMap().keySet()));
-            return onRollbackOf(history, fork).affects(peer.getIncarnation(), Set.copyOf(controllers));
+            return onRollbackOf(lineage, fork).affects(peer.getIncarnation(), Set.copyOf(controllers));
         }
         return false;
     }
 
-    private Divergence onRollbackOf(DirectoryHistory restored, Lineage.Forked fork) {
+    private Divergence onRollbackOf(DirectoryLineage restored, LineageRelation.Forked fork) {
         if (loggedRollbacks.add(restored.getIncarnation())) {
             LOG.warn("Node {} was restored from an older copy of its data directory", restored.getNodeId());
         }
@@ -450,20 +451,20 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         return divergence;
     }
 
-    /** The witness's word is not enough: its history of the restored directory has to prove the rollback. */
+    /** The witness's word is not enough: its lineage of the restored directory has to prove the rollback. */
     private void checkAbandoned(NodeState witness) {
-        for (DirectoryHistory original : witness.getKnownList()) {
-            DirectoryHistory followed = store.peer(original.getIncarnation());
+        for (DirectoryLineage original : witness.getKnownList()) {
+            DirectoryLineage followed = store.peer(original.getIncarnation());
             if (witness.getAbandonedBranchesList().contains(original.getIncarnation())
                     && followed != null
-                    && Lineage.of(original, followed) instanceof Lineage.Forked fork
+                    && LineageRelation.of(original, followed) instanceof LineageRelation.Forked fork
                     && fork.later()) {
                 evictAsDiverged(followed, "with node " + self.getNodeId() + " while most nodes were unreachable");
             }
         }
     }
 
-    private void evictAsDiverged(DirectoryHistory restored, String circumstance) {
+    private void evictAsDiverged(DirectoryLineage restored, String circumstance) {
         evict(
                 Eviction.Cause.DIVERGED,
                 "node " + restored.getNodeId() + " was restored from an older copy and formed a majority "
@@ -473,18 +474,18 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
 
     private void accept(NodeState peer) throws IOException {
         int id = peer.getNodeId();
-        DirectoryHistory history = peer.getHistory();
+        DirectoryLineage lineage = peer.getLineage();
         contacts.put(id, new Contact(peer.getIncarnation(), peer.getEndpoint(), prober.nowMs()));
-        store.remember(history);
-        DirectoryHistory before = admitted.get(id);
-        if (before != null && Lineage.lastStart(before).equals(Lineage.lastStart(history))) {
-            admitted.put(id, history);
+        store.remember(lineage);
+        DirectoryLineage before = admitted.get(id);
+        if (before != null && LineageRelation.lastStart(before).equals(LineageRelation.lastStart(lineage))) {
+            admitted.put(id, lineage);
         } else if (running && peer.getComplete()) {
-            store.addPartner(history);
+            store.addPartner(lineage);
             flush();
-            // A silent peer may be a witness against this one: compare histories again before replicating with it.
+            // A silent peer may be a witness against this one: compare lineages again before replicating with it.
             revokeIf(other -> recentContact(other.getNodeId()) == null);
-            admitted.put(id, history);
+            admitted.put(id, lineage);
             host.admissionChanged(id, true);
         } else if (running) {
             admitted.remove(id);
@@ -492,8 +493,8 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
         }
     }
 
-    private void revokeIf(Predicate<DirectoryHistory> condition) {
-        for (DirectoryHistory peer : List.copyOf(admitted.values())) {
+    private void revokeIf(Predicate<DirectoryLineage> condition) {
+        for (DirectoryLineage peer : List.copyOf(admitted.values())) {
             if (condition.test(peer)) {
                 admitted.remove(peer.getNodeId());
                 host.admissionChanged(peer.getNodeId(), false);
@@ -525,7 +526,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission {
             store.flush();
         } catch (IOException e) {
             // Copy-on-write file systems need space even to overwrite. The next flush retries.
-            LOG.debug("No space to update {}", HistoryFile.NAME, DiskFull.rethrowUnlessFull(e));
+            LOG.debug("No space to update {}", LineageFile.NAME, DiskFull.rethrowUnlessFull(e));
         }
     }
 }

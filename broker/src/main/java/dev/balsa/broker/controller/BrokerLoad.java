@@ -2,7 +2,7 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -28,11 +28,11 @@ final class BrokerLoad {
 
     private record TopicOnBroker(UUID topicId, int brokerId) {}
 
-    private final Map<Integer, Map<GroupId, PartitionAssignment>> byBroker = new HashMap<>();
-    private final Map<TopicOnBroker, Map<GroupId, PartitionAssignment>> byTopic = new HashMap<>();
+    private final Map<Integer, Map<RaftGroupId, PartitionAssignment>> byBroker = new HashMap<>();
+    private final Map<TopicOnBroker, Map<RaftGroupId, PartitionAssignment>> byTopic = new HashMap<>();
 
     void add(int brokerId, PartitionAssignment partition) {
-        GroupId group = partition.partition().group();
+        RaftGroupId group = partition.partition().group();
         byBroker.computeIfAbsent(brokerId, _ -> new TreeMap<>()).put(group, partition);
         byTopic.computeIfAbsent(new TopicOnBroker(partition.topicId(), brokerId), _ -> new TreeMap<>())
                 .put(group, partition);
@@ -77,7 +77,7 @@ final class BrokerLoad {
     private static boolean level(
             List<Integer> brokers,
             Comparator<Integer> order,
-            IntFunction<Map<GroupId, PartitionAssignment>> load,
+            IntFunction<Map<RaftGroupId, PartitionAssignment>> load,
             Mover mover) {
         List<Integer> sorted = new ArrayList<>(brokers);
         // Without this, uneven racks would make every step scan the same immovable partitions again.
@@ -91,7 +91,7 @@ final class BrokerLoad {
 
     private static boolean step(
             List<Integer> sorted,
-            IntFunction<Map<GroupId, PartitionAssignment>> load,
+            IntFunction<Map<RaftGroupId, PartitionAssignment>> load,
             Mover mover,
             Set<List<Integer>> exhausted) {
         for (int from : sorted.reversed()) {
@@ -113,11 +113,11 @@ final class BrokerLoad {
         return false;
     }
 
-    private Map<GroupId, PartitionAssignment> of(int brokerId) {
+    private Map<RaftGroupId, PartitionAssignment> of(int brokerId) {
         return byBroker.getOrDefault(brokerId, Collections.emptyMap());
     }
 
-    private Map<GroupId, PartitionAssignment> of(int brokerId, UUID topicId) {
+    private Map<RaftGroupId, PartitionAssignment> of(int brokerId, UUID topicId) {
         return byTopic.getOrDefault(new TopicOnBroker(topicId, brokerId), Collections.emptyMap());
     }
 }

@@ -29,7 +29,7 @@ import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,8 +63,8 @@ final class CommandEvaluator {
      * @param image includes uncommitted records
      * @throws FailureException if the command is rejected; nothing changes
      */
-    Decision evaluate(MetadataImage image, ControllerCommand command) throws FailureException {
-        Decision decision = decide(image, command);
+    CommandDecision evaluate(MetadataImage image, ControllerCommand command) throws FailureException {
+        CommandDecision decision = decide(image, command);
         if (command instanceof RegisterBroker || command instanceof RaiseFeatureLevel) {
             decision = withFirstAdministrator(image, decision);
         }
@@ -73,15 +73,15 @@ final class CommandEvaluator {
     }
 
     /** A broker is ready once it has applied its registration, so no ready broker of a new cluster lacks the administrator. */
-    private Decision withFirstAdministrator(MetadataImage image, Decision decision) {
+    private CommandDecision withFirstAdministrator(MetadataImage image, CommandDecision decision) {
         List<MetadataRecord> records = new ArrayList<>(decision.records());
         settings.firstAdministrator()
                 .ifPresent(user -> records.addAll(SecurityControl.bootstrap(
                         new ImageBuilder(image).applyAll(decision.records()).image(), user)));
-        return new Decision(records, decision.result());
+        return new CommandDecision(records, decision.result());
     }
 
-    private Decision decide(MetadataImage image, ControllerCommand command) throws FailureException {
+    private CommandDecision decide(MetadataImage image, ControllerCommand command) throws FailureException {
         return switch (command) {
             case Conditional conditional -> {
                 conditional.condition().check(image);
@@ -100,7 +100,7 @@ final class CommandEvaluator {
             case ControllerCommand.ChangeSecurity change -> SecurityControl.decide(image, change.request());
             case FenceDirectories fence -> fence(image, fence.directories());
             case ControllerCommand.CutPartitions cut ->
-                new Decision(
+                new CommandDecision(
                         cut.cuts().stream()
                                 .filter(one -> one.isMissingFrom(image))
                                 .map(MetadataRecord.class::cast)
@@ -109,21 +109,21 @@ final class CommandEvaluator {
             case ControllerCommand.ChangeMembership change ->
                 MembershipControl.decide(image, change, initialControllers, live);
             case ControllerCommand.AdvanceMoves advance ->
-                new Decision(
+                new CommandDecision(
                         MoveScheduler.advance(image, live, advance.metadataMembers()),
                         new CommandResult.ClusterChanged());
         };
     }
 
-    private static Decision fence(MetadataImage image, List<ReplicaId> directories) {
-        return new Decision(
+    private static CommandDecision fence(MetadataImage image, List<ReplicaId> directories) {
+        return new CommandDecision(
                 image.fenced().containsAll(directories)
                         ? List.of()
                         : new DirectoriesFenced(directories).withFeatureLevel(),
                 new CommandResult.ClusterChanged());
     }
 
-    private Decision register(MetadataImage image, BrokerRegistration requested) throws FailureException {
+    private CommandDecision register(MetadataImage image, BrokerRegistration requested) throws FailureException {
         if (image.fenced().contains(requested.replicaId())) {
             throw failure(
                     ErrorReason.INVALID_CONFIG,
@@ -143,7 +143,7 @@ final class CommandEvaluator {
         BrokerRegistration stored = requested.atLevel(
                 new ImageBuilder(image).applyAll(records).image().featureLevel());
         if (stored.equals(known)) {
-            return new Decision(growth, new CommandResult.BrokerRegistered());
+            return new CommandDecision(growth, new CommandResult.BrokerRegistered());
         }
         if (known != null && !known.incarnation().equals(requested.incarnation()) && live.isAlive(requested.id())) {
             // A rejected broker eventually exits, which the assumption of a new controller must not cause.
@@ -160,10 +160,10 @@ final class CommandEvaluator {
         }
         records.add(new BrokerRegistered(stored));
         records.addAll(growth);
-        return new Decision(records, new CommandResult.BrokerRegistered());
+        return new CommandDecision(records, new CommandResult.BrokerRegistered());
     }
 
-    private Decision createTopic(MetadataImage image, CreateTopic requested) throws FailureException {
+    private CommandDecision createTopic(MetadataImage image, CreateTopic requested) throws FailureException {
         TopicName.checkForUsers(requested.name());
         SortedMap<String, String> configs = TopicOptions.check(requested.configs(), image.featureLevel());
         int partitions = requested.partitions() == 0 ? settings.defaultPartitions() : requested.partitions();
@@ -173,16 +173,16 @@ final class CommandEvaluator {
                     ErrorReason.TOPIC_EXISTS,
                     "topic " + requested.name() + " exists already; choose another name or delete it first");
         }
-        Decision decision = newTopic(
+        CommandDecision decision = newTopic(
                 image, requested.name(), partitions, replicationFactor(image, requested.replicationFactor()), configs);
         CapacityCheck.require(image, decision.records(), live);
-        return requested.validateOnly() ? new Decision(List.of(), decision.result()) : decision;
+        return requested.validateOnly() ? new CommandDecision(List.of(), decision.result()) : decision;
     }
 
-    private Decision createInternalTopic(MetadataImage image, CreateInternalTopic requested) throws FailureException {
+    private CommandDecision createInternalTopic(MetadataImage image, CreateInternalTopic requested) throws FailureException {
         TopicImage present = image.topic(requested.name());
         if (present != null) {
-            return new Decision(List.of(), new CommandResult.TopicChanged(present, List.of()));
+            return new CommandDecision(List.of(), new CommandResult.TopicChanged(present, List.of()));
         }
         checkPartitionCount(image, requested.partitions(), requested.partitions());
         int replicationFactor = requested.replicationFactor() == 0
@@ -191,7 +191,7 @@ final class CommandEvaluator {
         return newTopic(image, requested.name(), requested.partitions(), replicationFactor, new TreeMap<>());
     }
 
-    private Decision newTopic(
+    private CommandDecision newTopic(
             MetadataImage image, String name, int partitions, int replicationFactor, SortedMap<String, String> configs)
             throws FailureException {
         PlacementCandidates brokers = PlacementCandidates.select(image, live, unregistered(image), replicationFactor);
@@ -199,10 +199,10 @@ final class CommandEvaluator {
         List<MetadataRecord> records = new ArrayList<>(List.of(created));
         records.addAll(placePartitions(image, brokers, topicAfter(image, records, name), partitions));
         TopicImage topic = topicAfter(image, records, name);
-        return new Decision(records, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, brokers)));
+        return new CommandDecision(records, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, brokers)));
     }
 
-    private Decision addPartitions(MetadataImage image, AddPartitions requested) throws FailureException {
+    private CommandDecision addPartitions(MetadataImage image, AddPartitions requested) throws FailureException {
         TopicImage topic = requireUserTopic(image, requested.name());
         int present = topic.partitions().size();
         if (requested.partitions() <= present) {
@@ -216,32 +216,32 @@ final class CommandEvaluator {
                 PlacementCandidates.select(image, live, unregistered(image), topic.replicationFactor());
         List<MetadataRecord> records = placePartitions(image, brokers, topic, requested.partitions());
         CapacityCheck.require(image, records, live);
-        return new Decision(
+        return new CommandDecision(
                 records, new CommandResult.TopicChanged(topicAfter(image, records, topic.name()), List.of()));
     }
 
-    private static Decision alterTopic(MetadataImage image, AlterTopic requested) throws FailureException {
+    private static CommandDecision alterTopic(MetadataImage image, AlterTopic requested) throws FailureException {
         TopicImage topic = requireUserTopic(image, requested.name());
         SortedMap<String, String> configs =
                 TopicOptions.alter(topic.configs(), requested.set(), requested.reset(), image.featureLevel());
         List<MetadataRecord> records =
                 configs.equals(topic.configs()) ? List.of() : List.of(new TopicConfigured(topic.id(), configs));
         CommandResult result = new CommandResult.TopicChanged(topicAfter(image, records, topic.name()), List.of());
-        return new Decision(requested.validateOnly() ? List.of() : records, result);
+        return new CommandDecision(requested.validateOnly() ? List.of() : records, result);
     }
 
-    private Decision deleteTopic(MetadataImage image, String name) throws FailureException {
+    private CommandDecision deleteTopic(MetadataImage image, String name) throws FailureException {
         TopicImage topic = requireUserTopic(image, name);
-        return new Decision(List.of(new TopicDeleted(topic.id())), new CommandResult.TopicDeleted());
+        return new CommandDecision(List.of(new TopicDeleted(topic.id())), new CommandResult.TopicDeleted());
     }
 
-    private Decision allocateProducerIds(MetadataImage image, int brokerId) throws FailureException {
+    private CommandDecision allocateProducerIds(MetadataImage image, int brokerId) throws FailureException {
         if (image.broker(brokerId) == null) {
             throw failure(ErrorReason.UNKNOWN_BROKER, "broker " + brokerId + " has not registered yet; retry shortly");
         }
         long first = image.nextProducerId();
         int count = settings.producerIdBlock();
-        return new Decision(
+        return new CommandDecision(
                 List.of(new ProducerIdsAllocated(first, count, brokerId)), new CommandResult.ProducerIds(first, count));
     }
 
@@ -319,7 +319,7 @@ final class CommandEvaluator {
             List<ReplicaId> replicas = new ArrayList<>(
                     placement.next(topic.replicationFactor() - brokers.down().size()));
             replicas.addAll(brokers.down());
-            PartitionImage placed = new PartitionImage(partition, new GroupId(groupId++), replicas);
+            PartitionImage placed = new PartitionImage(partition, new RaftGroupId(groupId++), replicas);
             records.add(new PartitionCreated(topic.id(), placed));
         }
         return records;

@@ -4,7 +4,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.Map;
@@ -66,7 +66,7 @@ public sealed interface ControllerCommand {
      *
      * @param assignmentEpoch identifies the target assignment, so that stale reports are ignored
      */
-    record ReportReplicas(GroupId group, int assignmentEpoch, List<ReplicaId> replicas) implements ControllerCommand {
+    record ReportReplicas(RaftGroupId group, int assignmentEpoch, List<ReplicaId> replicas) implements ControllerCommand {
         public ReportReplicas {
             replicas = List.copyOf(replicas);
         }

@@ -31,7 +31,7 @@ final class FeatureControl {
                 : List.of();
     }
 
-    static Decision raise(MetadataImage image, int level) throws FailureException {
+    static CommandDecision raise(MetadataImage image, int level) throws FailureException {
         if (level < image.featureLevel()) {
             throw invalid("the cluster is at feature level " + image.featureLevel() + ", which cannot be lowered to "
                     + level);
@@ -49,7 +49,7 @@ final class FeatureControl {
             throw invalid("brokers " + outdated + " do not support feature level " + level
                     + "; restart them with the new version first");
         }
-        return new Decision(
+        return new CommandDecision(
                 level == image.featureLevel() ? List.of() : List.of(new FeatureLevelRaised(level)),
                 new CommandResult.ClusterChanged());
     }

@@ -51,7 +51,7 @@ final class MembershipControl {
         this.survey = survey;
     }
 
-    static Decision decide(
+    static CommandDecision decide(
             MetadataImage image,
             ControllerCommand.ChangeMembership command,
             List<Integer> initialControllers,
@@ -60,7 +60,7 @@ final class MembershipControl {
         return new MembershipControl(image, initialControllers, command.survey()).decide(command, live);
     }
 
-    private Decision decide(ControllerCommand.ChangeMembership command, LiveBrokers live) throws FailureException {
+    private CommandDecision decide(ControllerCommand.ChangeMembership command, LiveBrokers live) throws FailureException {
         if (!(command.request() instanceof MembershipRequest.Describe)) {
             FeatureControl.checkLevel("changing the membership", FeatureLevel.MEMBERSHIP, image.featureLevel());
         }
@@ -83,7 +83,7 @@ final class MembershipControl {
         if (addsReplicas(command.request())) {
             CapacityCheck.requireEqualShares(after, live);
         }
-        return new Decision(
+        return new CommandDecision(
                 command.validateOnly() ? List.of() : records,
                 new CommandResult.MembershipChanged(
                         after,

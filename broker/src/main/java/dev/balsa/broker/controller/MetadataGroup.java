@@ -47,7 +47,7 @@ public final class MetadataGroup implements Controller {
 
     private static final long ADVANCE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final MetadataPorts ports;
+    private final MetadataDependencies dependencies;
     private final CommandEvaluator evaluator;
     private final StateMachineRuntime<MetadataImage, CommandRequest, MetadataRecord> runtime;
 
@@ -59,17 +59,17 @@ public final class MetadataGroup implements Controller {
     private record PlanInputs(long version, List<Integer> alive, Configuration configuration) {}
 
     /** The store in {@code ports} must be loaded. */
-    public MetadataGroup(RaftGroup group, MetadataPorts ports) {
-        this.ports = ports;
+    public MetadataGroup(RaftGroup group, MetadataDependencies dependencies) {
+        this.dependencies = dependencies;
         this.evaluator =
-                new CommandEvaluator(ports.settings(), ports.liveness(), ports.ids(), ports.initialControllers());
+                new CommandEvaluator(dependencies.settings(), dependencies.liveness(), dependencies.ids(), dependencies.initialControllers());
         this.runtime = new StateMachineRuntime<>(
                 group,
                 new Machine(),
-                ports.store(),
+                dependencies.store(),
                 OPTIONS,
-                new StateMachineRuntime.Ports(
-                        ports.worker(), ports.retention(), ports.targetAssignment(), ports.fatal()));
+                new StateMachineRuntime.Dependencies(
+                        dependencies.worker(), dependencies.retention(), dependencies.targetAssignment(), dependencies.fatal()));
     }
 
     /** The listener to register with the Raft host. */
@@ -101,7 +101,7 @@ public final class MetadataGroup implements Controller {
                 image.membership().movesReplicas() || image.membership().throttleBytesPerSecond() > 0;
         if (!hasWork
                 || leadingTerm() == 0
-                || ports.liveness().isInGracePeriod()
+                || dependencies.liveness().isInGracePeriod()
                 || !advancing.isDone()
                 || (planned != null && nowNanos - advancedNanos < ADVANCE_INTERVAL_NANOS)) {
             return;
@@ -112,7 +112,7 @@ public final class MetadataGroup implements Controller {
         PlanInputs inputs = new PlanInputs(
                 image.version(),
                 image.brokers().keySet().stream()
-                        .filter(ports.liveness()::isAlive)
+                        .filter(dependencies.liveness()::isAlive)
                         .toList(),
                 configuration);
         if (inputs.equals(planned) && advancing.state() == Future.State.SUCCESS) {
@@ -161,14 +161,14 @@ public final class MetadataGroup implements Controller {
                     .version(index)
                     .applyAll(batch.records())
                     .delta();
-            ports.store().addTasks(delta);
-            ports.publisher().publish(delta);
+            dependencies.store().addTasks(delta);
+            dependencies.publisher().publish(delta);
             return delta.image();
         }
 
         @Override
         public StateMachine.Leader<MetadataImage, CommandRequest, MetadataRecord> lead() {
-            ports.liveness().onBecomeLeader();
+            dependencies.liveness().onBecomeLeader();
             return CommandRound::new;
         }
 
@@ -186,12 +186,12 @@ public final class MetadataGroup implements Controller {
 
         @Override
         public void onRoleChange(RaftStatus status) {
-            ports.leadership().accept(status);
+            dependencies.leadership().accept(status);
         }
 
         @Override
         public void onSnapshotInstalled(MetadataImage before, MetadataImage after) {
-            ports.publisher().publish(MetadataDelta.between(before, after));
+            dependencies.publisher().publish(MetadataDelta.between(before, after));
         }
     }
 
@@ -205,7 +205,7 @@ public final class MetadataGroup implements Controller {
 
         @Override
         public Consumer<MetadataImage> decide(CommandRequest request) throws FailureException {
-            Decision decision = evaluator.evaluate(image, request.command);
+            CommandDecision decision = evaluator.evaluate(image, request.command);
             image = new ImageBuilder(image).applyAll(decision.records()).image();
             records.addAll(decision.records());
             return committed -> request.reply().complete(new CommandReply(decision.result(), committed.version()));
@@ -213,7 +213,7 @@ public final class MetadataGroup implements Controller {
 
         @Override
         public Batch<MetadataRecord> finish() {
-            return new Batch<>(records, ports.wallClock().millis());
+            return new Batch<>(records, dependencies.wallClock().millis());
         }
 
         @Override

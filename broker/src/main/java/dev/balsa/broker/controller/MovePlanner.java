@@ -5,7 +5,7 @@ import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.ClusterMembership;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -31,7 +31,7 @@ final class MovePlanner {
 
     private final BrokerLoad replicas = new BrokerLoad();
     private final BrokerLoad leaders = new BrokerLoad();
-    private final Map<GroupId, List<Integer>> targets = new LinkedHashMap<>();
+    private final Map<RaftGroupId, List<Integer>> targets = new LinkedHashMap<>();
     private int allowance;
     private boolean isCutShort;
 
@@ -49,7 +49,7 @@ final class MovePlanner {
      * @param maxNewMoves limits the partitions that begin to copy data
      * @return the new target of each partition that changes, in the order planned
      */
-    static Map<GroupId, List<Integer>> plan(MetadataImage image, IntPredicate alive, int maxNewMoves) {
+    static Map<RaftGroupId, List<Integer>> plan(MetadataImage image, IntPredicate alive, int maxNewMoves) {
         return image.membership().movesReplicas() ? new MovePlanner(image, alive, maxNewMoves).plan() : Map.of();
     }
 
@@ -62,7 +62,7 @@ final class MovePlanner {
                 .toList();
     }
 
-    private Map<GroupId, List<Integer>> plan() {
+    private Map<RaftGroupId, List<Integer>> plan() {
         for (PartitionAssignment partition : image.partitions().values()) {
             Integer factor = goals.resizing().get(partition.topicId());
             if (factor != null) {

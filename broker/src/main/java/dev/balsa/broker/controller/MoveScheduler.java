@@ -8,7 +8,7 @@ import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,7 +43,7 @@ final class MoveScheduler {
                 - (int) moving.stream()
                         .filter(one -> canProgress(one.partition(), live))
                         .count();
-        Map<GroupId, List<Integer>> plan = free > 0 ? MovePlanner.plan(image, live::isAlive, free) : Map.of();
+        Map<RaftGroupId, List<Integer>> plan = free > 0 ? MovePlanner.plan(image, live::isAlive, free) : Map.of();
         if (!plan.isEmpty()) {
             return plan.entrySet().stream()
                     .limit(MAX_RECORDS)
@@ -77,7 +77,7 @@ final class MoveScheduler {
 
     /** Returns the moves in progress, then the planned ones, each with its final target. */
     static List<PartitionMove> remaining(MetadataImage image, IntPredicate alive) {
-        Map<GroupId, List<Integer>> targets = new LinkedHashMap<>();
+        Map<RaftGroupId, List<Integer>> targets = new LinkedHashMap<>();
         moving(image)
                 .forEach(one ->
                         targets.put(one.partition().group(), one.partition().target()));

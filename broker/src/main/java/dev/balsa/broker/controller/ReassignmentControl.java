@@ -30,7 +30,7 @@ final class ReassignmentControl {
         this.live = live;
     }
 
-    Decision reassign(MetadataImage image, ReassignPartition request) throws FailureException {
+    CommandDecision reassign(MetadataImage image, ReassignPartition request) throws FailureException {
         TopicImage topic = CommandEvaluator.requireTopic(image, request.topic());
         if (request.partition() < 0 || request.partition() >= topic.partitions().size()) {
             throw failure(
@@ -44,7 +44,7 @@ final class ReassignmentControl {
         boolean changes = !partition.brokers().equals(request.brokers());
         MetadataImage after = changes ? new ImageBuilder(image).apply(record).image() : image;
         PartitionAssignment assignment = after.partition(partition.group());
-        return new Decision(
+        return new CommandDecision(
                 changes && !request.validateOnly() ? List.of(record) : List.of(),
                 new CommandResult.ReassignmentAccepted(assignment == null ? partition : assignment.partition()));
     }
@@ -104,16 +104,16 @@ final class ReassignmentControl {
     }
 
     /** Ignores a report for a superseded target; the leader reports again when it reaches the new one. */
-    static Decision complete(MetadataImage image, ReportReplicas report) {
+    static CommandDecision complete(MetadataImage image, ReportReplicas report) {
         PartitionAssignment assignment = image.partition(report.group());
         CommandResult result = new CommandResult.ReplicasReported();
         if (assignment == null
                 || assignment.partition().assignmentEpoch() != report.assignmentEpoch()
                 || !image.targetReplicas(assignment.partition()).equals(report.replicas())
                 || isRecorded(assignment.partition(), report)) {
-            return new Decision(List.of(), result);
+            return new CommandDecision(List.of(), result);
         }
-        return new Decision(List.of(new ReplicasChanged(report.group(), report.replicas())), result);
+        return new CommandDecision(List.of(new ReplicasChanged(report.group(), report.replicas())), result);
     }
 
     private static boolean isRecorded(PartitionImage partition, ReportReplicas report) {

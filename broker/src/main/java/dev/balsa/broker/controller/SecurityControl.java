@@ -40,7 +40,7 @@ final class SecurityControl {
 
     private SecurityControl() {}
 
-    static Decision decide(MetadataImage image, SecurityRequest request) throws FailureException {
+    static CommandDecision decide(MetadataImage image, SecurityRequest request) throws FailureException {
         FeatureControl.checkLevel("changing users, ACLs or quotas", FeatureLevel.SECURITY, image.featureLevel());
         SecurityImage security = image.security();
         List<SecurityChanged> changes = switch (request) {
@@ -56,7 +56,7 @@ final class SecurityControl {
             throw invalid("a cluster can have " + MAX_ENTRIES
                     + " ACLs, users and quotas; replace literal ACLs by prefixed ones");
         }
-        return new Decision(
+        return new CommandDecision(
                 List.copyOf(changes),
                 new CommandResult.SecurityChanged(
                         changes.stream().map(SecurityChanged::entry).toList()));

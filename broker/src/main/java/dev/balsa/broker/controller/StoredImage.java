@@ -25,7 +25,7 @@ import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.replication.store.StateStore.Family;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,7 +45,7 @@ import java.util.function.Function;
  * broker's pending replica tasks are stored separately.
  */
 public final class StoredImage extends StoredState<MetadataImage> implements ImageStore {
-    private static final GroupId GROUP = GroupId.METADATA;
+    private static final RaftGroupId GROUP = RaftGroupId.METADATA;
     private static final byte COUNTERS = 2;
     private static final byte BROKERS = 3;
     private static final byte TOPICS = 4;
@@ -66,7 +66,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     private final ReplicaId self;
 
     /** Tasks since the last checkpoint. The event loop adds to them without taking the lock. */
-    private final Map<GroupId, ReplicaTask> unsavedTasks = new ConcurrentSkipListMap<>();
+    private final Map<RaftGroupId, ReplicaTask> unsavedTasks = new ConcurrentSkipListMap<>();
 
     /** @param self only tasks for this replica id are stored */
     public StoredImage(StateStore store, SnapshotFiles snapshots, ReplicaId self) {
@@ -154,7 +154,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
 
     @Override
     protected void write(StateBatch batch) throws IOException {
-        Map<GroupId, ReplicaTask> tasks = new TreeMap<>();
+        Map<RaftGroupId, ReplicaTask> tasks = new TreeMap<>();
         unsavedTasks.forEach(tasks::put);
         tasks.forEach((group, task) -> batch.put(Family.LOCAL, taskKey(group), new byte[] {code(task)}));
         store.write(batch);
@@ -177,7 +177,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 placed.put(topic.topicId(), new ArrayList<>());
             }
         }
-        NavigableMap<GroupId, PartitionAssignment> partitions = new TreeMap<>();
+        NavigableMap<RaftGroupId, PartitionAssignment> partitions = new TreeMap<>();
         for (MetadataRecord record : records(rows, PARTITIONS)) {
             if (record instanceof PartitionCreated partition) {
                 TopicCreated topic = created.get(partition.topicId());
@@ -242,10 +242,10 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     }
 
     @Override
-    public synchronized SortedMap<GroupId, ReplicaTask> tasks() throws IOException {
-        SortedMap<GroupId, ReplicaTask> tasks = new TreeMap<>();
+    public synchronized SortedMap<RaftGroupId, ReplicaTask> tasks() throws IOException {
+        SortedMap<RaftGroupId, ReplicaTask> tasks = new TreeMap<>();
         store.scan(Family.LOCAL, new byte[] {TASKS}, (key, value) -> {
-            GroupId group = new GroupId(ByteBuffer.wrap(key).getLong(1));
+            RaftGroupId group = new RaftGroupId(ByteBuffer.wrap(key).getLong(1));
             tasks.put(group, task(value[0]));
         });
         tasks.putAll(unsavedTasks);
@@ -253,7 +253,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     }
 
     @Override
-    public synchronized void taskDone(GroupId group, ReplicaTask task) throws IOException {
+    public synchronized void taskDone(RaftGroupId group, ReplicaTask task) throws IOException {
         byte[] key = taskKey(group);
         byte[] saved = store.get(Family.LOCAL, key);
         // An unsaved task supersedes the saved one. A newer task of the other kind must survive this call.
@@ -263,7 +263,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
         }
     }
 
-    private static byte[] taskKey(GroupId group) {
+    private static byte[] taskKey(RaftGroupId group) {
         return ByteBuffer.allocate(9).put(TASKS).putLong(group.value()).array();
     }
 

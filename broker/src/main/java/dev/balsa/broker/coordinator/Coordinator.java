@@ -1,7 +1,7 @@
 package dev.balsa.broker.coordinator;
 
 import dev.balsa.broker.error.LeaderAddress;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
@@ -27,7 +27,7 @@ public interface Coordinator {
     @FunctionalInterface
     interface LeaderListener {
         /** @param leaderId -1 when none is known */
-        void onLeaderChange(GroupId group, int term, int leaderId);
+        void onLeaderChange(RaftGroupId group, int term, int leaderId);
     }
 
     /**
@@ -44,7 +44,7 @@ public interface Coordinator {
 
     int partition();
 
-    GroupId id();
+    RaftGroupId id();
 
     View view();
 

@@ -4,7 +4,7 @@ import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.broker.replication.statemachine.ReplicaFactory;
 import dev.balsa.broker.replication.statemachine.StoredState;
 import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.raft.runtime.RaftHost;
@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class CoordinatorRegistry<C extends Coordinator, S extends StoredState<?>> implements ReplicaFactory {
     private final RaftHost host;
-    private final Function<GroupId, S> stores;
+    private final Function<RaftGroupId, S> stores;
     private final Executor worker;
     private final InstantSource wallClock;
-    private final ConcurrentSkipListMap<GroupId, C> byGroup = new ConcurrentSkipListMap<>();
+    private final ConcurrentSkipListMap<RaftGroupId, C> byGroup = new ConcurrentSkipListMap<>();
 
     /** @param worker the executor that writes the replicas' checkpoints */
     protected CoordinatorRegistry(
-            RaftHost host, Function<GroupId, S> stores, Executor worker, InstantSource wallClock) {
+            RaftHost host, Function<RaftGroupId, S> stores, Executor worker, InstantSource wallClock) {
         this.host = host;
         this.stores = stores;
         this.worker = worker;
@@ -45,7 +45,7 @@ public abstract class CoordinatorRegistry<C extends Coordinator, S extends Store
 
     @Override
     public void start(PartitionLog log, RaftSettings raft) throws IOException {
-        GroupId group = log.descriptor().group();
+        RaftGroupId group = log.descriptor().group();
         S store = stores.apply(group);
         store.load();
         AtomicReference<C> started = new AtomicReference<>();
@@ -58,13 +58,13 @@ public abstract class CoordinatorRegistry<C extends Coordinator, S extends Store
     }
 
     @Override
-    public boolean isMember(GroupId group) {
+    public boolean isMember(RaftGroupId group) {
         C coordinator = byGroup.get(group);
         return coordinator != null && coordinator.isMember();
     }
 
     @Override
-    public void stop(GroupId group, Runnable whenStopped) {
+    public void stop(RaftGroupId group, Runnable whenStopped) {
         C coordinator = byGroup.remove(group);
         if (coordinator == null) {
             whenStopped.run();
@@ -78,11 +78,11 @@ public abstract class CoordinatorRegistry<C extends Coordinator, S extends Store
     }
 
     @Override
-    public void forget(GroupId group) throws IOException {
+    public void forget(RaftGroupId group) throws IOException {
         stores.apply(group).delete();
     }
 
-    public @Nullable C find(GroupId group) {
+    public @Nullable C find(RaftGroupId group) {
         return byGroup.get(group);
     }
 

@@ -90,7 +90,7 @@ final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplBase {
                     .setPath(directory.path().toString())
                     .setState(directory.state())
                     .setReplicas(directory.replicas())
-                    .setDamagedRanges(directory.corruptRanges())
+                    .setCorruptRanges(directory.corruptRanges())
                     .setSyncs(stats.frames())
                     .setSyncMicros(TimeUnit.NANOSECONDS.toMicros(directory.syncNanos()))
                     .setJournalBytes(stats.writtenBytes())

@@ -50,7 +50,7 @@ final class HealthMessages {
                     .setLeaders(broker.leaders())
                     .setReplicas(broker.replicas())
                     .setDisk(broker.disk().state())
-                    .setDamagedRanges(broker.disk().corruptRanges())
+                    .setCorruptRanges(broker.disk().corruptRanges())
                     .setRepairedRanges(broker.disk().repairedRanges());
         }
         health.problems().forEach(problem -> response.addProblems(problem(problem)));

@@ -12,7 +12,7 @@ import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
 import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +43,7 @@ public final class ImageBuilder {
     private NavigableMap<Integer, BrokerRegistration> brokers;
     private NavigableMap<String, TopicImage> topics;
     private NavigableMap<UUID, String> topicNames;
-    private NavigableMap<GroupId, PartitionAssignment> partitions;
+    private NavigableMap<RaftGroupId, PartitionAssignment> partitions;
     private int featureLevel;
     private SortedSet<ReplicaId> fenced;
     private ClusterMembership membership;
@@ -246,7 +246,7 @@ public final class ImageBuilder {
         replicaChanges.add(ReplicaSetChange.between(after, placedBefore, image().placedReplicas(after.partition())));
     }
 
-    private PartitionAssignment partitionOf(GroupId group) {
+    private PartitionAssignment partitionOf(RaftGroupId group) {
         PartitionAssignment assignment = partitions.get(group);
         if (assignment == null) {
             throw new IllegalStateException("the metadata log names the unknown group " + group);

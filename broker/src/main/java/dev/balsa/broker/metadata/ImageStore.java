@@ -1,6 +1,6 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.util.SortedMap;
 
@@ -11,8 +11,8 @@ public interface ImageStore {
      * Returns the tasks not yet marked by {@link #taskDone}. An assigned replica with neither a task nor a log has been
      * lost. It may have voted, so recreating it empty could lose committed entries.
      */
-    SortedMap<GroupId, ReplicaTask> tasks() throws IOException;
+    SortedMap<RaftGroupId, ReplicaTask> tasks() throws IOException;
 
     /** Removes the task unless it was superseded. Call it once the log is durably created or deleted. Thread-safe. */
-    void taskDone(GroupId group, ReplicaTask task) throws IOException;
+    void taskDone(RaftGroupId group, ReplicaTask task) throws IOException;
 }

@@ -1,6 +1,6 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -29,15 +29,15 @@ public record MetadataDelta(
     }
 
     /** Returns the latest task per group for the given replica id, in log order. */
-    public SequencedMap<GroupId, ReplicaTask> tasksFor(ReplicaId self) {
-        SequencedMap<GroupId, ReplicaTask> tasks = new LinkedHashMap<>();
+    public SequencedMap<RaftGroupId, ReplicaTask> tasksFor(ReplicaId self) {
+        SequencedMap<RaftGroupId, ReplicaTask> tasks = new LinkedHashMap<>();
         for (PartitionAssignment assignment : created) {
             if (image.placedReplicas(assignment.partition()).contains(self)) {
                 tasks.put(assignment.partition().group(), ReplicaTask.CREATE);
             }
         }
         for (ReplicaSetChange change : replicaChanges) {
-            GroupId group = change.assignment().partition().group();
+            RaftGroupId group = change.assignment().partition().group();
             if (change.added().contains(self)) {
                 tasks.put(group, ReplicaTask.CREATE);
             } else if (change.removed().contains(self)) {

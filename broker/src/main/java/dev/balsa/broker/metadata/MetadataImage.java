@@ -1,7 +1,7 @@
 package dev.balsa.broker.metadata;
 
 import dev.balsa.broker.security.access.SecurityImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -36,7 +36,7 @@ public record MetadataImage(
         NavigableMap<Integer, BrokerRegistration> brokers,
         NavigableMap<String, TopicImage> topics,
         NavigableMap<UUID, String> topicNames,
-        NavigableMap<GroupId, PartitionAssignment> partitions,
+        NavigableMap<RaftGroupId, PartitionAssignment> partitions,
         int featureLevel,
         SortedSet<ReplicaId> fenced,
         ClusterMembership membership,
@@ -90,7 +90,7 @@ public record MetadataImage(
         return new PartitionAssignment(topic, image.id(), image.partitions().get(partition));
     }
 
-    public @Nullable PartitionAssignment partition(GroupId group) {
+    public @Nullable PartitionAssignment partition(RaftGroupId group) {
         return partitions.get(group);
     }
 

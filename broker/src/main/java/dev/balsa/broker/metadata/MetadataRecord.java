@@ -1,7 +1,7 @@
 package dev.balsa.broker.metadata;
 
 import dev.balsa.broker.security.access.SecurityEntry;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.SortedMap;
@@ -42,14 +42,14 @@ public sealed interface MetadataRecord {
     record ProducerIdsAllocated(long firstProducerId, int count, int brokerId) implements MetadataRecord {}
 
     /** Sets a partition's target assignment, which its leader reaches by single-server membership changes. */
-    record ReassignmentStarted(GroupId group, List<Integer> brokers) implements MetadataRecord {
+    record ReassignmentStarted(RaftGroupId group, List<Integer> brokers) implements MetadataRecord {
         public ReassignmentStarted {
             brokers = List.copyOf(brokers);
         }
     }
 
     /** Completes a reassignment with the voters that the partition leader committed. */
-    record ReplicasChanged(GroupId group, List<ReplicaId> replicas) implements MetadataRecord {
+    record ReplicasChanged(RaftGroupId group, List<ReplicaId> replicas) implements MetadataRecord {
         public ReplicasChanged {
             replicas = List.copyOf(replicas);
         }
@@ -76,7 +76,7 @@ public sealed interface MetadataRecord {
     }
 
     /** A recovery is about to continue the partition from a surviving replica. */
-    record PartitionCut(GroupId group, LogCut cut) implements MetadataRecord {
+    record PartitionCut(RaftGroupId group, LogCut cut) implements MetadataRecord {
         /** Whether the partition exists and lacks this cut. */
         public boolean isMissingFrom(MetadataImage image) {
             PartitionAssignment assignment = image.partition(group);

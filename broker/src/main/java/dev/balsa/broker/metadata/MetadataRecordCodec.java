@@ -16,7 +16,7 @@ import dev.balsa.proto.internal.v1.PartitionCut;
 import dev.balsa.proto.internal.v1.PlacedReplica;
 import dev.balsa.proto.internal.v1.StoredLogCut;
 import dev.balsa.proto.internal.v1.TopicConfig;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -273,11 +273,11 @@ public final class MetadataRecordCodec {
                 .toList();
     }
 
-    private static GroupId group(long id) throws MetadataFormatException {
+    private static RaftGroupId group(long id) throws MetadataFormatException {
         if (id <= 0) {
             throw new MetadataFormatException("a partition has the invalid group id " + id);
         }
-        return new GroupId(id);
+        return new RaftGroupId(id);
     }
 
     private static MetadataRecord producerIds(dev.balsa.proto.internal.v1.ProducerIdsAllocated message) {

@@ -1,6 +1,6 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ import java.util.List;
  */
 public record PartitionImage(
         int partition,
-        GroupId group,
+        RaftGroupId group,
         List<ReplicaId> replicas,
         List<Integer> target,
         List<ReplicaId> leaving,
@@ -31,7 +31,7 @@ public record PartitionImage(
     }
 
     /** Creates a partition with its initial assignment. */
-    public PartitionImage(int partition, GroupId group, List<ReplicaId> replicas) {
+    public PartitionImage(int partition, RaftGroupId group, List<ReplicaId> replicas) {
         this(partition, group, replicas, List.of(), List.of(), 0, List.of());
     }
 

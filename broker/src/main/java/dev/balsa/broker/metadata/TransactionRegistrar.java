@@ -1,6 +1,6 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -18,5 +18,5 @@ public interface TransactionRegistrar {
      * @param participants the Raft groups of partitions, including those of the groups topic
      * @return the transaction number
      */
-    CompletableFuture<Long> register(TransactionIdentity transaction, List<GroupId> participants);
+    CompletableFuture<Long> register(TransactionIdentity transaction, List<RaftGroupId> participants);
 }

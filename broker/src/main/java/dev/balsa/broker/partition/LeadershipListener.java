@@ -1,10 +1,10 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 
 /** Receives the leader changes that local replicas observe. Called on event loops; must not block. */
 @FunctionalInterface
 public interface LeadershipListener {
     /** @param leaderId broker id of the leader of {@code term}, -1 if not known; this broker's own id if its replica leads */
-    void onLeaderChange(GroupId group, int term, int leaderId);
+    void onLeaderChange(RaftGroupId group, int term, int leaderId);
 }

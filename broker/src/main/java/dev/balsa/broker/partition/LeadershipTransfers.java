@@ -3,7 +3,7 @@ package dev.balsa.broker.partition;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.broker.partition.common.Leadership;
+import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.TransferFailure;
@@ -22,7 +22,7 @@ final class LeadershipTransfers {
 
     static void begin(
             RaftGroup group,
-            Leadership leadership,
+            PartitionLeadership leadership,
             PartitionId partition,
             OptionalInt toBroker,
             IntConsumer done,
@@ -66,7 +66,7 @@ final class LeadershipTransfers {
                 .orElse(null);
     }
 
-    private static Failure failure(TransferFailure reason, Leadership leadership, PartitionId partition) {
+    private static Failure failure(TransferFailure reason, PartitionLeadership leadership, PartitionId partition) {
         return switch (reason) {
             case NOT_LEADER, LEADERSHIP_LOST, HALTED -> leadership.notLeader();
             case ALREADY_TRANSFERRING ->

@@ -5,7 +5,7 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.broker.partition.common.Leadership;
+import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.compaction.CompactionTrigger;
 import dev.balsa.broker.partition.compaction.ReplicaCompaction;
@@ -37,7 +37,7 @@ import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.metadata.TransactionParticipant;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
@@ -69,12 +69,12 @@ public final class PartitionReplica implements TransactionParticipant {
     private final RaftGroup group;
     private final PartitionLog log;
     private final PartitionId partition;
-    private final PartitionPorts ports;
+    private final PartitionDependencies dependencies;
     private final ReplicaId self;
-    private final Leadership leadership;
+    private final PartitionLeadership leadership;
     private final CommittedProducers producers;
     private final AbortedMemory.Share abortedMemory;
-    private final Set<GroupId> withOpenTransactions;
+    private final Set<RaftGroupId> withOpenTransactions;
     private final ProducePath produces;
     private final ReadPath reads;
     private final ProducerStateSaver saver;
@@ -99,44 +99,44 @@ public final class PartitionReplica implements TransactionParticipant {
             RaftGroup group,
             PartitionLog log,
             PartitionSettings settings,
-            PartitionPorts ports,
+            PartitionDependencies dependencies,
             ProducerStateStore.Saved saved,
             UncommittedBytes brokerBudget,
             AbortedMemory.Share abortedMemory,
-            Set<GroupId> withOpenTransactions) {
+            Set<RaftGroupId> withOpenTransactions) {
         GroupDescriptor descriptor = log.descriptor();
         this.group = group;
         this.log = log;
         this.partition = new PartitionId(descriptor.topic(), descriptor.partition());
-        this.ports = ports;
+        this.dependencies = dependencies;
         this.self = descriptor.self();
         this.isMember = group.status().configuration().isMember(self);
         this.settings = settings;
-        this.leadership = new Leadership(partition);
+        this.leadership = new PartitionLeadership(partition);
         this.producers = new CommittedProducers(settings.maxProducers(), settings.producerExpiryMs(), saved);
         this.appliedIndex = saved.appliedIndex();
         this.abortedMemory = abortedMemory;
         this.withOpenTransactions = withOpenTransactions;
         this.reads =
-                new ReadPath(group, log, partition, leadership, producers, settings, ports.clock(), ports.coldReads());
+                new ReadPath(group, log, partition, leadership, producers, settings, dependencies.clock(), dependencies.coldReads());
         this.produces = new ProducePath(
-                group, leadership, producers, settings, ports.clock(), reads::startOffset, brokerBudget, abortedMemory);
-        this.saver = new ProducerStateSaver(group.id(), producers, ports.producerStates(), group::execute);
+                group, leadership, producers, settings, dependencies.clock(), reads::startOffset, brokerBudget, abortedMemory);
+        this.saver = new ProducerStateSaver(group.id(), producers, dependencies.producerStates(), group::execute);
         this.reassignment =
-                new ReassignmentDriver(group, ports.targetAssignments().apply(group.id()));
+                new ReassignmentDriver(group, dependencies.targetAssignments().apply(group.id()));
         this.control = new ControlPath(group, leadership);
         this.deletion = new RecordDeletion(reads, control);
         this.retention =
-                new LogRetention(group, log, control, ports.retention(), new CompactionTrigger(group, log, producers));
+                new LogRetention(group, log, control, dependencies.retention(), new CompactionTrigger(group, log, producers));
         this.compaction = new ReplicaCompaction(
                 group,
                 log,
                 producers,
-                ports.cleaner(),
-                ports.retention().policies().apply(group.id()));
+                dependencies.cleaner(),
+                dependencies.retention().policies().apply(group.id()));
         this.pin = new SegmentPin(
-                group, log.maintenance(), new StoredState(), ports.retention().settings());
-        this.snapshots = new ProducerSnapshots(group.id(), producers, ports.producerStates(), compaction);
+                group, log.maintenance(), new StoredState(), dependencies.retention().settings());
+        this.snapshots = new ProducerSnapshots(group.id(), producers, dependencies.producerStates(), compaction);
         this.recovery = new ReplicaRecovery(group, log, producers, saver, state -> {
             compaction.abandonFetch();
             produces.onSnapshotInstalled(state);
@@ -148,7 +148,7 @@ public final class PartitionReplica implements TransactionParticipant {
         return recovery;
     }
 
-    public GroupId group() {
+    public RaftGroupId group() {
         return group.id();
     }
 
@@ -162,7 +162,7 @@ public final class PartitionReplica implements TransactionParticipant {
 
     /** The topic's current options for writes. */
     public ProducePolicy producePolicy() {
-        return ports.producePolicies().apply(group.id());
+        return dependencies.producePolicies().apply(group.id());
     }
 
     public ReplicaView view() {
@@ -326,14 +326,14 @@ public final class PartitionReplica implements TransactionParticipant {
     private final class StoredState implements DerivedState {
         @Override
         public long durableIndex() {
-            return ports.producerStates().durableIndex(group.id());
+            return dependencies.producerStates().durableIndex(group.id());
         }
 
         @Override
         public void flushSoon() {
             // Saves are periodic, and only saved state can be flushed.
             saver.save();
-            ports.producerStates().flushSoon(group.id());
+            dependencies.producerStates().flushSoon(group.id());
         }
     }
 
@@ -361,7 +361,7 @@ public final class PartitionReplica implements TransactionParticipant {
             publish();
             compaction.onMembersChanged();
             log.maintenance().setServesReaders(leadership.isLeader());
-            ports.leadership()
+            dependencies.leadership()
                     .onLeaderChange(
                             group.id(),
                             leadership.term(),
@@ -473,7 +473,7 @@ public final class PartitionReplica implements TransactionParticipant {
             control.onHalt();
             compaction.onHalt();
             publish();
-            ports.leadership().onLeaderChange(group.id(), leadership.term(), leadership.leaderId());
+            dependencies.leadership().onLeaderChange(group.id(), leadership.term(), leadership.leaderId());
         }
 
         private void endLeadership() {

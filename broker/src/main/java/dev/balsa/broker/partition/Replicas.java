@@ -7,7 +7,7 @@ import dev.balsa.broker.partition.produce.PartitionEntryFactory;
 import dev.balsa.broker.partition.produce.UncommittedBytes;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.RaftHost;
 import java.io.IOException;
@@ -22,24 +22,24 @@ import org.jspecify.annotations.Nullable;
 /** The registry of this broker's partition replicas. Thread-safe. */
 public final class Replicas {
     private final RaftHost host;
-    private final PartitionPorts ports;
+    private final PartitionDependencies dependencies;
     private final UncommittedBytes uncommitted;
     private final AbortedMemory aborted;
-    private final ConcurrentSkipListMap<GroupId, PartitionReplica> byGroup = new ConcurrentSkipListMap<>();
+    private final ConcurrentSkipListMap<RaftGroupId, PartitionReplica> byGroup = new ConcurrentSkipListMap<>();
     private final ConcurrentHashMap<PartitionId, PartitionReplica> byPartition = new ConcurrentHashMap<>();
-    private final Set<GroupId> withOpenTransactions = new ConcurrentSkipListSet<>();
+    private final Set<RaftGroupId> withOpenTransactions = new ConcurrentSkipListSet<>();
 
-    public Replicas(RaftHost host, PartitionPorts ports) {
-        this(host, ports, UncommittedBytes.LIMIT_BYTES, AbortedMemory.LIMIT_BYTES);
+    public Replicas(RaftHost host, PartitionDependencies dependencies) {
+        this(host, dependencies, UncommittedBytes.LIMIT_BYTES, AbortedMemory.LIMIT_BYTES);
     }
 
     /**
      * @param maxUncommittedBytes the limit across all partitions that this broker leads
      * @param maxAbortedBytes the heap for the aborted transactions of all replicas
      */
-    public Replicas(RaftHost host, PartitionPorts ports, long maxUncommittedBytes, long maxAbortedBytes) {
+    public Replicas(RaftHost host, PartitionDependencies dependencies, long maxUncommittedBytes, long maxAbortedBytes) {
         this.host = host;
-        this.ports = ports;
+        this.dependencies = dependencies;
         this.uncommitted = new UncommittedBytes(maxUncommittedBytes);
         this.aborted = new AbortedMemory(maxAbortedBytes);
     }
@@ -51,16 +51,16 @@ public final class Replicas {
      * @throws IOException if the saved state is unreadable; nothing was started
      */
     public PartitionReplica start(PartitionLog log, PartitionSettings settings, RaftSettings raft) throws IOException {
-        GroupId group = log.descriptor().group();
-        ProducerStateStore.Saved saved = ports.producerStates().load(group);
+        RaftGroupId group = log.descriptor().group();
+        ProducerStateStore.Saved saved = dependencies.producerStates().load(group);
         // Reads find only entries that were applied or are in segments, so replay any in between.
         long appliedIndex = Math.min(saved.appliedIndex(), log.storedIndex());
         // Pin first: once the group runs, the store may delete segments below the log start.
-        log.maintenance().retainFrom(ports.producerStates().durableIndex(group) + 1);
+        log.maintenance().retainFrom(dependencies.producerStates().durableIndex(group) + 1);
         ReplicaHolder holder = new ReplicaHolder();
-        host.start(log, raft, new PartitionEntryFactory(ports.retention().clock()), appliedIndex, handle -> {
+        host.start(log, raft, new PartitionEntryFactory(dependencies.retention().clock()), appliedIndex, handle -> {
             PartitionReplica replica = new PartitionReplica(
-                    handle, log, settings, ports, saved, uncommitted, aborted.new Share(), withOpenTransactions);
+                    handle, log, settings, dependencies, saved, uncommitted, aborted.new Share(), withOpenTransactions);
             holder.replica = replica;
             return replica.listener();
         });
@@ -80,7 +80,7 @@ public final class Replicas {
      *
      * @param whenStopped runs after the group's last callback and write, or immediately if it is not running
      */
-    public void stop(GroupId group, Runnable whenStopped) {
+    public void stop(RaftGroupId group, Runnable whenStopped) {
         PartitionReplica replica = byGroup.remove(group);
         if (replica == null) {
             whenStopped.run();
@@ -91,7 +91,7 @@ public final class Replicas {
         host.stop(group, whenStopped);
     }
 
-    public @Nullable PartitionReplica find(GroupId group) {
+    public @Nullable PartitionReplica find(RaftGroupId group) {
         return byGroup.get(group);
     }
 

@@ -21,7 +21,7 @@ import dev.balsa.proto.internal.v1.ReadMetadataVersionRequest;
 import dev.balsa.proto.internal.v1.RegisterBrokerRequest;
 import dev.balsa.proto.internal.v1.ReportReplicasRequest;
 import dev.balsa.proto.internal.v1.ReportedReplica;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import io.grpc.MethodDescriptor;
 import java.util.LinkedHashSet;
@@ -95,7 +95,7 @@ public final class ControllerClient implements ControllerLink {
                 .setMaxPartitions(capacity.maxPartitions())
                 // Controllers that only support feature level 1 derive the cluster status from the disk fields.
                 .setDisk(stats.health())
-                .setDamagedRanges(stats.corruptRanges())
+                .setCorruptRanges(stats.corruptRanges())
                 .setRepairedRanges(stats.repairedRanges())
                 .build();
         return call(() -> local.heartbeat(request), ControllerServiceGrpc.getBrokerHeartbeatMethod(), request)
@@ -116,7 +116,7 @@ public final class ControllerClient implements ControllerLink {
     }
 
     @Override
-    public CompletableFuture<Void> reportReplicas(GroupId group, int assignmentEpoch, List<ReplicaId> voters) {
+    public CompletableFuture<Void> reportReplicas(RaftGroupId group, int assignmentEpoch, List<ReplicaId> voters) {
         ReportReplicasRequest.Builder request =
                 ReportReplicasRequest.newBuilder().setGroupId(group.value()).setDecisions(assignmentEpoch);
         for (ReplicaId voter : voters) {
@@ -178,7 +178,7 @@ public final class ControllerClient implements ControllerLink {
     private <Q, R> CompletableFuture<R> call(
             Supplier<CompletableFuture<R>> localCall, MethodDescriptor<Q, R> method, Q request) {
         Set<Integer> candidates = new LinkedHashSet<>();
-        LeaderAddress known = leaders.leader(GroupId.METADATA);
+        LeaderAddress known = leaders.leader(RaftGroupId.METADATA);
         if (known.isKnown()) {
             candidates.add(known.leaderId());
         }

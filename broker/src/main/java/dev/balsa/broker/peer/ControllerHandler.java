@@ -38,7 +38,7 @@ import dev.balsa.proto.internal.v1.RegisterBrokerRequest;
 import dev.balsa.proto.internal.v1.RegisterBrokerResponse;
 import dev.balsa.proto.internal.v1.ReportReplicasRequest;
 import dev.balsa.proto.internal.v1.ReportReplicasResponse;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.InstantSource;
@@ -135,7 +135,7 @@ public final class ControllerHandler {
         ReportReplicas report;
         try {
             report = new ReportReplicas(
-                    new GroupId(request.getGroupId()),
+                    new RaftGroupId(request.getGroupId()),
                     request.getDecisions(),
                     request.getReplicasList().stream()
                             .map(one -> new ReplicaId(one.getBrokerId(), UUID.fromString(one.getIncarnation())))

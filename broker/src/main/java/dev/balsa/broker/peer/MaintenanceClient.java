@@ -2,7 +2,6 @@ package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.recovery.BrokerInspection;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.recovery.RecoveryPeers;
@@ -45,7 +44,7 @@ public final class MaintenanceClient implements RecoveryPeers {
 
     private final BrokerIdentity identity;
     private final LocalRecovery local;
-    private final RollbackDetector detector;
+    private final VerifiedDirectories verified;
     private final IntFunction<String> endpoints;
     private final CallChannels network;
 
@@ -53,12 +52,12 @@ public final class MaintenanceClient implements RecoveryPeers {
     public MaintenanceClient(
             BrokerIdentity identity,
             LocalRecovery local,
-            RollbackDetector detector,
+            VerifiedDirectories verified,
             IntFunction<String> endpoints,
             CallChannels network) {
         this.identity = identity;
         this.local = local;
-        this.detector = detector;
+        this.verified = verified;
         this.endpoints = endpoints;
         this.network = network;
     }
@@ -91,13 +90,13 @@ public final class MaintenanceClient implements RecoveryPeers {
         // The address of a lost machine may have been given to another broker.
         if (!response.getClusterId().equals(identity.clusterId())
                 || directory.brokerId() != brokerId
-                || detector.isFenced(directory)) {
+                || verified.isFenced(directory)) {
             return Optional.empty();
         }
-        if (response.getStartId() != 0 && !detector.isAdmitted(brokerId, response.getStartId())) {
+        if (response.getStartId() != 0 && !verified.isAdmitted(brokerId, response.getStartId())) {
             throw new CompletionException(Failure.of(
                             ErrorReason.NO_LEADER,
-                            "broker " + identity.brokerId() + " has not verified the history of broker " + brokerId
+                            "broker " + identity.brokerId() + " has not verified the lineage of broker " + brokerId
                                     + "; retry, and if that does not help, see the logs of both for a copied data"
                                     + " directory")
                     .toException());

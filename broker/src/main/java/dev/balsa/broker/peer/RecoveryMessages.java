@@ -9,7 +9,7 @@ import dev.balsa.proto.internal.v1.InspectedReplica;
 import dev.balsa.proto.internal.v1.LogEntryId;
 import dev.balsa.proto.internal.v1.PlacedReplica;
 import dev.balsa.proto.internal.v1.TruncatedState;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.LogTail;
 import dev.balsa.raft.log.EntryId;
@@ -101,7 +101,7 @@ final class RecoveryMessages {
 
     static RecoveryStep.Force decode(ReplicaId recipient, ForcedGroup message) {
         return new RecoveryStep.Force(
-                new GroupId(message.getGroupId()),
+                new RaftGroupId(message.getGroupId()),
                 recipient,
                 decode(message.getExpectedLast()),
                 message.getTerm(),
@@ -111,7 +111,7 @@ final class RecoveryMessages {
 
     static RecoveryStep.TruncateState decode(ReplicaId recipient, TruncatedState message) {
         return new RecoveryStep.TruncateState(
-                new GroupId(message.getGroupId()),
+                new RaftGroupId(message.getGroupId()),
                 recipient,
                 message.getTerm(),
                 message.getLastIndex(),
@@ -129,7 +129,7 @@ final class RecoveryMessages {
 
     private static Survivor decode(ReplicaId id, InspectedReplica message) {
         return new Survivor(
-                new GroupId(message.getGroupId()),
+                new RaftGroupId(message.getGroupId()),
                 id,
                 message.getTerm(),
                 message.hasLeader() ? decode(message.getLeader()) : null,

@@ -12,7 +12,7 @@ import dev.balsa.proto.internal.v1.ReadCompactedResponse;
 import dev.balsa.proto.internal.v1.ReadEntriesRequest;
 import dev.balsa.proto.internal.v1.ReadEntriesResponse;
 import dev.balsa.proto.internal.v1.RepairServiceGrpc;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
@@ -37,7 +37,7 @@ public final class RepairClient implements EntrySource {
     }
 
     @Override
-    public List<Entry> read(int brokerId, GroupId group, long fromIndex, long toIndex) throws IOException {
+    public List<Entry> read(int brokerId, RaftGroupId group, long fromIndex, long toIndex) throws IOException {
         Channel channel = channels.channel(brokerId);
         if (channel == null) {
             throw new IOException("the peer's address is unknown");
@@ -70,7 +70,7 @@ public final class RepairClient implements EntrySource {
     }
 
     /** Implements {@link dev.balsa.broker.partition.compaction.PrefixSource}. Unlike {@link #read}, it does not block. */
-    public CompletableFuture<PrefixChunk> readCompacted(int brokerId, GroupId group, long fromOffset, long toOffset) {
+    public CompletableFuture<PrefixChunk> readCompacted(int brokerId, RaftGroupId group, long fromOffset, long toOffset) {
         ReadCompactedRequest request = ReadCompactedRequest.newBuilder()
                 .setClusterId(clusterId)
                 .setGroupId(group.value())

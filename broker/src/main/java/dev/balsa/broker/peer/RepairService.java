@@ -10,7 +10,7 @@ import dev.balsa.proto.internal.v1.ReadCompactedResponse;
 import dev.balsa.proto.internal.v1.ReadEntriesRequest;
 import dev.balsa.proto.internal.v1.ReadEntriesResponse;
 import dev.balsa.proto.internal.v1.RepairServiceGrpc;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -58,7 +58,7 @@ public final class RepairService extends RepairServiceGrpc.RepairServiceImplBase
     }
 
     private ReadCompactedResponse read(ReadCompactedRequest request) throws IOException {
-        PartitionLog log = store.log(new GroupId(request.getGroupId()));
+        PartitionLog log = store.log(new RaftGroupId(request.getGroupId()));
         if (!request.getClusterId().equals(clusterId) || log == null) {
             throw new IllegalArgumentException(
                     "no replica of group " + request.getGroupId() + " in cluster " + clusterId);
@@ -82,7 +82,7 @@ public final class RepairService extends RepairServiceGrpc.RepairServiceImplBase
         if (!request.getClusterId().equals(clusterId)) {
             throw new IllegalArgumentException("this broker belongs to cluster " + clusterId);
         }
-        PartitionLog log = store.log(new GroupId(request.getGroupId()));
+        PartitionLog log = store.log(new RaftGroupId(request.getGroupId()));
         long from = request.getFromIndex();
         if (log == null || from < 1 || from > request.getToIndex()) {
             throw new IllegalArgumentException("no replica of group " + request.getGroupId() + " with entry " + from);

@@ -8,7 +8,7 @@ import dev.balsa.proto.v1.DataDirectoryStatus;
 import dev.balsa.proto.v1.ListDataDirectoriesResponse;
 import dev.balsa.proto.v1.ListReplicasResponse;
 import dev.balsa.proto.v1.ReplicaStatus;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Role;
 import java.util.Comparator;
@@ -75,8 +75,8 @@ final class ReportMessages {
     }
 
     static BrokerReport decode(GetReportResponse wire) {
-        Map<GroupId, BrokerReport.Replica> replicas = new TreeMap<>();
-        wire.getReplicasList().forEach(replica -> replicas.put(new GroupId(replica.getGroupId()), decode(replica)));
+        Map<RaftGroupId, BrokerReport.Replica> replicas = new TreeMap<>();
+        wire.getReplicasList().forEach(replica -> replicas.put(new RaftGroupId(replica.getGroupId()), decode(replica)));
         return new BrokerReport(
                 decode(wire.getSelf()),
                 wire.getReady(),
@@ -124,11 +124,11 @@ final class ReportMessages {
     /** Builds the report of a broker whose release has no report service from its public listings. */
     static BrokerReport fromListings(
             ReplicaId self, ListReplicasResponse listed, ListDataDirectoriesResponse directories) {
-        Map<GroupId, BrokerReport.Replica> replicas = new TreeMap<>();
+        Map<RaftGroupId, BrokerReport.Replica> replicas = new TreeMap<>();
         for (ReplicaStatus status : listed.getReplicasList()) {
             Role role = Role.valueOf(status.getRole());
             replicas.put(
-                    new GroupId(status.getGroupId()),
+                    new RaftGroupId(status.getGroupId()),
                     new BrokerReport.Replica(
                             role == Role.LEADER,
                             status.getTerm(),
@@ -146,7 +146,7 @@ final class ReportMessages {
                 .max(Comparator.naturalOrder())
                 .orElseThrow();
         int corrupt = directories.getDirectoriesList().stream()
-                .mapToInt(DataDirectoryStatus::getDamagedRanges)
+                .mapToInt(DataDirectoryStatus::getCorruptRanges)
                 .sum();
         return new BrokerReport(
                 self,

@@ -21,7 +21,7 @@ import dev.balsa.proto.internal.v1.UnfinishedTransaction;
 import dev.balsa.proto.internal.v1.WriteMarkersRequest;
 import dev.balsa.proto.v1.ListTransactionsRequest;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -40,7 +40,7 @@ public record TransactionClient(String clusterId, BrokerChannels peers, BrokerCh
     public CompletableFuture<Long> register(
             int brokerId,
             TransactionIdentity transaction,
-            List<GroupId> participants,
+            List<RaftGroupId> participants,
             boolean relay,
             long timeoutNanos) {
         RegisterParticipantsRequest.Builder request = RegisterParticipantsRequest.newBuilder()

@@ -21,7 +21,7 @@ import dev.balsa.proto.internal.v1.TransactionPeerServiceGrpc;
 import dev.balsa.proto.internal.v1.UnfinishedTransaction;
 import dev.balsa.proto.internal.v1.WriteMarkersRequest;
 import dev.balsa.proto.internal.v1.WriteMarkersResponse;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Set;
@@ -50,8 +50,8 @@ public final class TransactionPeerService extends TransactionPeerServiceGrpc.Tra
             RegisterParticipantsRequest request, StreamObserver<RegisterParticipantsResponse> observer) {
         UnaryCalls.respond(observer, Futures.attempt(() -> {
             identity.checkCluster(request.getClusterId());
-            List<GroupId> participants =
-                    request.getParticipantsList().stream().map(GroupId::new).toList();
+            List<RaftGroupId> participants =
+                    request.getParticipantsList().stream().map(RaftGroupId::new).toList();
             TransactionIdentity transaction = TransactionMessages.identity(request.getTransaction());
             CompletableFuture<Long> registered = request.getRelay()
                     ? registrar.relay(transaction, participants)
@@ -109,7 +109,7 @@ public final class TransactionPeerService extends TransactionPeerServiceGrpc.Tra
                 message.getTransactionNumber(),
                 message.getCommit(),
                 message.getFencesEpoch());
-        return new MarkerSender.Delivery(new GroupId(message.getParticipant()), marker);
+        return new MarkerSender.Delivery(new RaftGroupId(message.getParticipant()), marker);
     }
 
     private static CompletableFuture<MarkerResult> result(CompletableFuture<Void> written) {

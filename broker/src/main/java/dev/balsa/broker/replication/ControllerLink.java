@@ -1,7 +1,7 @@
 package dev.balsa.broker.replication;
 
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,5 +27,5 @@ public interface ControllerLink {
      *
      * @param assignmentEpoch identifies the target assignment that was reached
      */
-    CompletableFuture<Void> reportReplicas(GroupId group, int assignmentEpoch, List<ReplicaId> voters);
+    CompletableFuture<Void> reportReplicas(RaftGroupId group, int assignmentEpoch, List<ReplicaId> voters);
 }

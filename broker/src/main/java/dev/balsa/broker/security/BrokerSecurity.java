@@ -19,7 +19,7 @@ public final class BrokerSecurity implements AutoCloseable {
      * @param timers creates a single-threaded scheduler with the given name
      * @param workers creates a single-threaded executor with the given name and a bounded queue
      */
-    public record Ports(
+    public record Dependencies(
             LongSupplier nanos,
             InstantSource wallClock,
             Function<String, ScheduledExecutorService> timers,
@@ -48,22 +48,22 @@ public final class BrokerSecurity implements AutoCloseable {
     }
 
     /** @throws IOException if the PEM files are unusable */
-    public static BrokerSecurity start(SecuritySettings settings, UserDirectory users, Ports ports) throws IOException {
+    public static BrokerSecurity start(SecuritySettings settings, UserDirectory users, Dependencies dependencies) throws IOException {
         SecuritySettings.Tls files = settings.tls();
         if (files == null) {
             return none();
         }
-        BrokerTls tls = new BrokerTls(files, settings.methods(), ports.wallClock());
-        ScheduledExecutorService timer = ports.timers().apply("balsa-tls");
-        ExecutorService passwords = ports.workers().apply("balsa-passwords-");
-        ExecutorService tokens = ports.workers().apply("balsa-tokens-");
+        BrokerTls tls = new BrokerTls(files, settings.methods(), dependencies.wallClock());
+        ScheduledExecutorService timer = dependencies.timers().apply("balsa-tls");
+        ExecutorService passwords = dependencies.workers().apply("balsa-passwords-");
+        ExecutorService tokens = dependencies.workers().apply("balsa-tokens-");
         Authenticator authenticator = new Authenticator(
                 settings,
                 tls,
                 users,
-                new LoginThrottle(ports.nanos()),
+                new LoginThrottle(dependencies.nanos()),
                 new Authenticator.Workers(passwords, tokens),
-                ports.wallClock());
+                dependencies.wallClock());
         int intervalMs = files.reloadIntervalMs();
         var _ = timer.scheduleWithFixedDelay(tls::reload, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
         return new BrokerSecurity(tls, authenticator, List.of(timer, passwords, tokens));

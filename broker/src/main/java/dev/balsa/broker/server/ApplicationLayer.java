@@ -64,7 +64,7 @@ record ApplicationLayer(
         KnownLeaders leaders = control.leaders;
         int brokerId = context.brokerId();
 
-        var memory = ClientMemory.forHeap(context.ports().platform().heapBytes());
+        var memory = ClientMemory.forHeap(context.dependencies().platform().heapBytes());
         var access = new AccessControl(
                 settings.authorization(),
                 metadata,
@@ -129,7 +129,7 @@ record ApplicationLayer(
                 new MembershipApi(controller, control.health, threads.control(), threads.calls(), access),
                 new ActivityApi(replication.elections, metadata, stats, access),
                 context.faults().api(brokerId, access),
-                new SecurityApi(controller, propagation, access, context.ports().ids(), threads.calls()),
+                new SecurityApi(controller, propagation, access, context.dependencies().ids(), threads.calls()),
                 access,
                 new RelayClient(context.identity().clusterId(), control.relayChannels),
                 new MaintenanceApi(controller, control.recovery, leaders, access));

@@ -57,7 +57,7 @@ public final class Broker implements AutoCloseable {
         try {
             FaultInjection faults = membership.faults();
             BrokerStorage storage = membership.storage();
-            BrokerThreads threads = BrokerThreads.start(faults.ports().platform(), resources);
+            BrokerThreads threads = BrokerThreads.start(faults.dependencies().platform(), resources);
             context = new BrokerContext(
                     settings, faults, storage, membership.clock(), threads, node.network(), fatal, resources);
             metadata = new MetadataPublisher(storage.loaded());

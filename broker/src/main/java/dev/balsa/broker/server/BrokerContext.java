@@ -26,12 +26,12 @@ record BrokerContext(
         BrokerNetwork network,
         FatalErrors fatal,
         ResourceStack resources) {
-    BrokerPorts ports() {
-        return faults.ports();
+    BrokerDependencies dependencies() {
+        return faults.dependencies();
     }
 
     MonotonicClock clock() {
-        return ports().clock();
+        return dependencies().clock();
     }
 
     /** The cluster's most likely time, for timestamps that clients and operators see. */

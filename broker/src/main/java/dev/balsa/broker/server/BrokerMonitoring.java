@@ -62,7 +62,7 @@ final class BrokerMonitoring {
         clock = context.clock();
         startNanos = clock.nanos();
         BrokerConfig config = context.settings().config();
-        BrokerPlatform platform = context.ports().platform();
+        BrokerPlatform platform = context.dependencies().platform();
         ExecutorService disks = platform.workers("balsa-disk-space-", 1, 0);
         context.resources().onClose("disk space thread", disks::shutdown);
         ScheduledExecutorService timer = platform.timer("balsa-watchdog");

@@ -5,7 +5,7 @@ import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.io.FileIo;
-import dev.balsa.raft.runtime.HostPorts;
+import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.io.IOException;
@@ -42,7 +42,7 @@ public interface BrokerPlatform {
      * @param settings the platform may override the number of event loops
      * @param network created by this platform; close it after the host, whose event loops may share its threads
      */
-    MultiRaftHost host(HostSettings settings, HostPorts ports, BrokerNetwork network);
+    MultiRaftHost host(HostSettings settings, HostDependencies dependencies, BrokerNetwork network);
 
     BrokerNetwork network(BrokerSecurity security);
 

@@ -43,8 +43,8 @@ public final class BrokerServer {
         settings.warnings().forEach(LOG::warn);
         CountDownLatch ended = new CountDownLatch(1);
         AtomicInteger status = new AtomicInteger(STOPPED);
-        BrokerPorts ports = BrokerPorts.system();
-        Node node = Node.start(settings, ports, reason -> {
+        BrokerDependencies dependencies = BrokerDependencies.system();
+        Node node = Node.start(settings, dependencies, reason -> {
             status.set(FAILED);
             ended.countDown();
         });
@@ -58,14 +58,14 @@ public final class BrokerServer {
         }
         Broker broker = node.broker();
         Exception failure = node.failure();
-        // While a broker runs, the node's own I/O is limited to the history file.
+        // While a broker runs, the node's own I/O is limited to the lineage file.
         String diskFailure = broker == null
                 ? null
                 : failure instanceof IOException
                         ? failure.toString()
                         : broker.disk().failure();
         if (diskFailure == null && broker != null && !node.isDecommissioned()) {
-            diskFailure = DiskProbe.failure(ports.files(), settings.dataDirectories(), DISK_PROBE_TIMEOUT);
+            diskFailure = DiskProbe.failure(dependencies.files(), settings.dataDirectories(), DISK_PROBE_TIMEOUT);
         }
         if (diskFailure != null) {
             haltAfterDiskFailure(diskFailure);

@@ -17,7 +17,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.retention.TopicPolicies;
-import dev.balsa.broker.replication.retention.RetentionPorts;
+import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionSettings;
 import dev.balsa.broker.security.SecuritySettings;
 import dev.balsa.broker.replication.time.ClusterClock;
@@ -348,9 +348,9 @@ public final class BrokerSettings {
     }
 
     /** @param metadata supplies the topic configurations */
-    RetentionPorts retention(ClusterClock clock, MetadataSource metadata, MetadataBarrier barrier) {
+    RetentionDependencies retention(ClusterClock clock, MetadataSource metadata, MetadataBarrier barrier) {
         RetentionSettings defaults = RetentionSettings.DEFAULT;
-        return new RetentionPorts(
+        return new RetentionDependencies(
                 new RetentionSettings(config.get(BrokerKeys.RETENTION_CHECK_INTERVAL_MS), defaults.maxPinnedBytes()),
                 clock,
                 new TopicPolicies(metadata, topicDefaults(), metadataRetention())::of,

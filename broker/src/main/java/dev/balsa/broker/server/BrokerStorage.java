@@ -14,7 +14,7 @@ import dev.balsa.log.LogDirectories;
 import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.directory.DirectorySet;
 import dev.balsa.log.recovery.RecoveryReport;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
@@ -58,10 +58,10 @@ record BrokerStorage(
     }
 
     /** Locks, validates and recovers the data directories. Registers every opened resource with {@code opened}. */
-    static BrokerStorage open(BrokerSettings settings, BrokerPorts ports, ResourceStack opened)
+    static BrokerStorage open(BrokerSettings settings, BrokerDependencies dependencies, ResourceStack opened)
             throws IOException, ConfigException {
         DirectorySet directories =
-                opened.add("data directories", DirectorySet.open(ports.files(), settings.dataDirectories()));
+                opened.add("data directories", DirectorySet.open(dependencies.files(), settings.dataDirectories()));
         DataDirectory.Identity identity = directories.identity();
         Path path = directories.paths().getFirst();
         List<ControllerVoter> controllers = controllers(path, identity);
@@ -70,18 +70,18 @@ record BrokerStorage(
 
         // Loading the native library and replaying the journal are slow and independent, so they run in parallel.
         FutureTask<StateStore> opening =
-                new FutureTask<>(() -> ports.platform().state(ports.files(), path.resolve("state")));
-        ports.platform().runDetached("balsa-open-state", opening);
+                new FutureTask<>(() -> dependencies.platform().state(dependencies.files(), path.resolve("state")));
+        dependencies.platform().runDetached("balsa-open-state", opening);
         LogDirectories logs;
         try {
-            logs = opened.add("log store", ports.platform().logs(ports.files(), directories.paths(), settings.store()));
+            logs = opened.add("log store", dependencies.platform().logs(dependencies.files(), directories.paths(), settings.store()));
         } catch (IOException | RuntimeException e) {
             awaitAndClose(opening);
             throw e;
         }
         StateStore state = opened.add("state store", await(opening));
         logs.stores().forEach(BrokerStorage::logRecovery);
-        SnapshotFiles snapshots = new SnapshotFiles(ports.files(), path);
+        SnapshotFiles snapshots = new SnapshotFiles(dependencies.files(), path);
         StoredImage images = new StoredImage(state, snapshots, self);
         MetadataImage loaded = images.load();
         GroupLog metadataLog = metadataLog(logs, loaded, self, controllers);
@@ -133,7 +133,7 @@ record BrokerStorage(
             LogDirectories logs, MetadataImage loaded, ReplicaId self, List<ControllerVoter> controllers)
             throws IOException {
         for (GroupLog log : logs.groups()) {
-            if (log.descriptor().group().equals(GroupId.METADATA)) {
+            if (log.descriptor().group().equals(RaftGroupId.METADATA)) {
                 return log;
             }
         }
@@ -143,7 +143,7 @@ record BrokerStorage(
                     + " of it was applied; restore the directory, or start this broker with an empty one");
         }
         GroupDescriptor descriptor = new GroupDescriptor(
-                GroupId.METADATA,
+                RaftGroupId.METADATA,
                 MetadataGroup.TOPIC,
                 METADATA_TOPIC_ID,
                 0,

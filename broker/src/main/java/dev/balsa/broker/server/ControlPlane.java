@@ -24,7 +24,7 @@ import dev.balsa.broker.peer.ReportClient;
 import dev.balsa.broker.peer.ReportService;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.BindableService;
 import java.util.List;
@@ -99,14 +99,14 @@ final class ControlPlane {
                 metadata,
                 clock,
                 context.wallClock(),
-                broker -> replication.host.addObserver(GroupId.METADATA, broker));
+                broker -> replication.host.addObserver(RaftGroupId.METADATA, broker));
         controller = new ControllerClient(
                 identity,
                 handler,
                 leaders,
                 peerChannels,
                 () -> metadata.image().membership().controllersOr(context.initialControllerIds()),
-                context.settings().capacity(context.ports().platform().heapBytes()));
+                context.settings().capacity(context.dependencies().platform().heapBytes()));
         session = new BrokerSession(
                 identity.brokerId(),
                 registration,

@@ -25,23 +25,23 @@ import org.jspecify.annotations.Nullable;
 final class FaultInjection {
     private static final int SIGKILL_EXIT_CODE = 137;
 
-    private final BrokerPorts ports;
+    private final BrokerDependencies dependencies;
     private final ResourceStack opened;
     private final @Nullable ActiveFaults faults;
     private @Nullable FaultyTransport transport;
 
-    private FaultInjection(BrokerPorts ports, ResourceStack opened, @Nullable ActiveFaults faults) {
-        this.ports = ports;
+    private FaultInjection(BrokerDependencies dependencies, ResourceStack opened, @Nullable ActiveFaults faults) {
+        this.dependencies = dependencies;
         this.opened = opened;
         this.faults = faults;
     }
 
-    static FaultInjection of(BrokerSettings settings, BrokerPorts system, ResourceStack opened) {
+    static FaultInjection of(BrokerSettings settings, BrokerDependencies system, ResourceStack opened) {
         return of(settings, system, opened, () -> Runtime.getRuntime().halt(SIGKILL_EXIT_CODE));
     }
 
     /** @param halt terminates the process immediately */
-    static FaultInjection of(BrokerSettings settings, BrokerPorts system, ResourceStack opened, Runnable halt) {
+    static FaultInjection of(BrokerSettings settings, BrokerDependencies system, ResourceStack opened, Runnable halt) {
         if (!settings.isFaultInjectionEnabled()) {
             return new FaultInjection(system, opened, null);
         }
@@ -49,7 +49,7 @@ final class FaultInjection {
                 "faults",
                 new ActiveFaults(system.clock(), new Random(system.seeds().getAsLong()), halt));
         return new FaultInjection(
-                new BrokerPorts(
+                new BrokerDependencies(
                         system.clock(),
                         faults.clock(system.wallClock()),
                         system.seeds(),
@@ -61,8 +61,8 @@ final class FaultInjection {
     }
 
     /** Returns the ports that the broker must use for faults to take effect. */
-    BrokerPorts ports() {
-        return ports;
+    BrokerDependencies dependencies() {
+        return dependencies;
     }
 
     PeerTransport wrap(PeerTransport network) {

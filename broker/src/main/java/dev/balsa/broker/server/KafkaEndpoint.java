@@ -1,7 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.http.listener.ListenerExtension;
-import dev.balsa.broker.http.listener.ListenerPorts;
+import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
@@ -29,7 +29,7 @@ record KafkaEndpoint(ListenerExtension.@Nullable Bound listener, Optional<Endpoi
             throw new IOException("kafka.listener is set, but the Kafka listener is not installed; add the balsa-kafka"
                     + " jar to this broker's class path, or remove the option");
         }
-        var ports = new ListenerPorts(
+        var dependencies = new ListenerDependencies(
                 GrpcServers.address(address),
                 layer.api(),
                 security,
@@ -39,7 +39,7 @@ record KafkaEndpoint(ListenerExtension.@Nullable Bound listener, Optional<Endpoi
                 settings.clientLimits().connections(),
                 context.faults()::isPaused);
         try {
-            ListenerExtension.Bound bound = context.resources().add("Kafka listener", extension.bind(ports));
+            ListenerExtension.Bound bound = context.resources().add("Kafka listener", extension.bind(dependencies));
             return new KafkaEndpoint(bound, Optional.of(settings.advertisedKafkaListener(bound.port())));
         } catch (IOException e) {
             throw new IOException(

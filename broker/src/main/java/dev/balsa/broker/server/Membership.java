@@ -1,7 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.bootstrap.ClockExchange;
-import dev.balsa.broker.bootstrap.HistoryStore;
+import dev.balsa.broker.bootstrap.LineageStore;
 import dev.balsa.broker.bootstrap.Prober;
 import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.config.BrokerKeys;
@@ -36,7 +36,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
     private final ResourceStack opened = new ResourceStack();
     private final FaultInjection faults;
     private final BrokerStorage storage;
-    private final HistoryStore histories;
+    private final LineageStore lineages;
     private final RollbackDetector detector;
     private final ClusterAddresses addresses;
     private final SavedTime savedTime;
@@ -49,12 +49,12 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
      *
      * @param fresh this process formatted them, so there is no need to wait for an unreachable witness
      */
-    Membership(BrokerSettings settings, BrokerPorts ports, Prober prober, boolean fresh)
+    Membership(BrokerSettings settings, BrokerDependencies dependencies, Prober prober, boolean fresh)
             throws IOException, ConfigException {
         this.settings = settings;
-        faults = FaultInjection.of(settings, ports, opened);
+        faults = FaultInjection.of(settings, dependencies, opened);
         try {
-            storage = BrokerStorage.open(settings, faults.ports(), opened);
+            storage = BrokerStorage.open(settings, faults.dependencies(), opened);
             List<JournaledLogStore> stores = storage.logs().stores();
             NodeState self = settings.nodeState(storage.self(), storage.controllers())
                     .setClusterId(storage.identity().clusterId())
@@ -62,34 +62,34 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
                     .build();
             // Not the current position: checkpoints written since recovery would hide a short rollback.
             DirectoryStart start = DirectoryStart.newBuilder()
-                    .setId(ports.seeds().getAsLong())
-                    .setTimeMs(ports.wallClock().millis())
+                    .setId(dependencies.seeds().getAsLong())
+                    .setTimeMs(dependencies.wallClock().millis())
                     .addAllPositions(stores.stream()
                             .map(JournaledLogStore::recoveredJournalPosition)
                             .toList())
                     .build();
-            histories = HistoryStore.open(
-                    ports.files(),
+            lineages = LineageStore.open(
+                    dependencies.files(),
                     stores.getFirst().directory(),
                     self,
                     start,
                     () -> stores.stream()
                             .map(JournaledLogStore::journalPosition)
                             .toList());
-            opened.onClose("directory histories", histories::flush);
+            opened.onClose("directory lineages", lineages::flush);
             addresses =
                     new ClusterAddresses(storage.controllers(), this::image, settings.controllerAddresses(), prober);
             detector = new RollbackDetector(
                     self,
-                    histories,
+                    lineages,
                     prober,
                     this,
                     fresh ? 0 : settings.config().get(BrokerKeys.ROLLBACK_CHECK_TIMEOUT_MS));
             savedTime = new SavedTime(storage.state());
             clock = new MajorityClock(
                     self.getNodeId(),
-                    faults.ports().wallClock(),
-                    ports.clock(),
+                    faults.dependencies().wallClock(),
+                    dependencies.clock(),
                     savedTime.load(),
                     settings.config().get(BrokerKeys.CLOCK_JUMP_GRACE_MS));
             discovery = new ClockExchange(detector, clock, () -> nodeIds(prober));
@@ -124,10 +124,10 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
 
     /** Durably fences the directories, disconnects them and returns all that are fenced. Runs on the node's thread. */
     List<ReplicaId> fence(Collection<ReplicaId> replicas) throws IOException {
-        replicas.forEach(replica -> histories.fence(Map.of(replica.incarnation().toString(), replica.brokerId())));
-        histories.flush();
+        replicas.forEach(replica -> lineages.fence(Map.of(replica.incarnation().toString(), replica.brokerId())));
+        lineages.flush();
         detector.maintain();
-        return histories.fenced().entrySet().stream()
+        return lineages.fenced().entrySet().stream()
                 .map(fenced -> new ReplicaId(fenced.getValue(), UUID.fromString(fenced.getKey())))
                 .sorted()
                 .toList();
@@ -150,7 +150,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
     /** A node that a forced recovery has excluded counts again when its replacement responds. */
     private Set<Integer> nodeIds(Prober prober) {
         Set<Integer> ids = new TreeSet<>(addresses.current().keySet());
-        ids.removeAll(histories.fenced().values());
+        ids.removeAll(lineages.fenced().values());
         prober.reached().keySet().stream()
                 .filter(image().brokers()::containsKey)
                 .forEach(ids::add);

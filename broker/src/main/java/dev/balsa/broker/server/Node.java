@@ -49,7 +49,7 @@ public final class Node implements AutoCloseable {
     private static final int MAX_WAITING_LOGINS = 256;
 
     private final BrokerSettings settings;
-    private final BrokerPorts ports;
+    private final BrokerDependencies dependencies;
     private final Consumer<String> end;
     private final ResourceStack opened = new ResourceStack();
     private final Provisioning directories;
@@ -74,27 +74,27 @@ public final class Node implements AutoCloseable {
     private volatile String waitingFor = "";
     private volatile List<String> divergences = List.of();
 
-    private Node(BrokerSettings settings, BrokerPorts ports, Consumer<String> end) throws IOException {
+    private Node(BrokerSettings settings, BrokerDependencies dependencies, Consumer<String> end) throws IOException {
         this.settings = settings;
-        this.ports = ports;
+        this.dependencies = dependencies;
         // A failing disk stops both the broker and the node's own thread.
         this.end = reason -> {
             if (endReason.compareAndSet(null, reason)) {
                 end.accept(reason);
             }
         };
-        createdNanos = ports.clock().nanos();
-        directories = new Provisioning(ports.files(), settings.dataDirectories(), ports.ids());
-        BrokerPlatform platform = ports.platform();
-        BrokerSecurity.Ports threads = new BrokerSecurity.Ports(
-                ports.clock()::nanos,
-                ports.wallClock(),
+        createdNanos = dependencies.clock().nanos();
+        directories = new Provisioning(dependencies.files(), settings.dataDirectories(), dependencies.ids());
+        BrokerPlatform platform = dependencies.platform();
+        BrokerSecurity.Dependencies threads = new BrokerSecurity.Dependencies(
+                dependencies.clock()::nanos,
+                dependencies.wallClock(),
                 platform::timer,
                 name -> platform.workers(name, 1, MAX_WAITING_LOGINS));
         security =
                 opened.add("security threads", BrokerSecurity.start(settings.security(), new NodeUsers(this), threads));
         network = opened.add("network threads", platform.network(security));
-        thread = ports.platform().timer("balsa-node");
+        thread = dependencies.platform().timer("balsa-node");
         opened.onClose("node thread", thread::shutdown);
         prober = opened.add("probes", new Prober(network.calls()::open, this::submit));
         service = new DiscoveryService(this::submit, this::respond);
@@ -107,9 +107,9 @@ public final class Node implements AutoCloseable {
      * @throws IOException if a directory, a TLS file or the peer listener cannot be used
      * @throws ConfigException if the configuration does not fit the directories
      */
-    public static Node start(BrokerSettings settings, BrokerPorts ports, Consumer<String> end)
+    public static Node start(BrokerSettings settings, BrokerDependencies dependencies, Consumer<String> end)
             throws IOException, ConfigException {
-        Node node = new Node(settings, ports, end);
+        Node node = new Node(settings, dependencies, end);
         try {
             node.open();
         } catch (IOException | ConfigException | RuntimeException e) {
@@ -209,7 +209,7 @@ public final class Node implements AutoCloseable {
             opened.onClose("HTTP listener", NodeMonitoring.listen(http.get(), this, settings.config())::stop);
         }
         if (directories.recover()) {
-            DecommissionMarker.checkAbsent(ports.files(), settings.dataDirectories());
+            DecommissionMarker.checkAbsent(dependencies.files(), settings.dataDirectories());
             join(false);
         } else {
             int nodeId = settings.requireBootstrapOptions();
@@ -218,7 +218,7 @@ public final class Node implements AutoCloseable {
                     settings.nodeState(self, List.of()).build(),
                     settings.config().get(BrokerKeys.CLUSTER_ID),
                     prober,
-                    ports.ids());
+                    dependencies.ids());
         }
         LOG.info("Starting with listener={} and peer.listener={}", settings.listener(), settings.peerListener());
         var _ = thread.scheduleWithFixedDelay(() -> run(this::tick), 0, Prober.TICK_MS, TimeUnit.MILLISECONDS);
@@ -254,7 +254,7 @@ public final class Node implements AutoCloseable {
 
     private void fail(Exception cause) {
         failure = cause;
-        new FatalErrors(end, ports.platform()).accept(cause.toString());
+        new FatalErrors(end, dependencies.platform()).accept(cause.toString());
     }
 
     private Discovery discovery() {
@@ -322,10 +322,10 @@ public final class Node implements AutoCloseable {
             }
         } else if (detector.mayStart()) {
             waitingFor = "";
-            current.startBroker(this, new FatalErrors(reason -> brokerFailed(current, reason), ports.platform()));
+            current.startBroker(this, new FatalErrors(reason -> brokerFailed(current, reason), dependencies.platform()));
             LOG.info(
                     "started in {} ms",
-                    TimeUnit.NANOSECONDS.toMillis(ports.clock().nanos() - createdNanos));
+                    TimeUnit.NANOSECONDS.toMillis(dependencies.clock().nanos() - createdNanos));
         } else {
             waitingFor = detector.status();
         }
@@ -335,7 +335,7 @@ public final class Node implements AutoCloseable {
     private void leave(boolean wasRunning) throws ConfigException {
         decommissioned = true;
         try {
-            DecommissionMarker.write(ports.files(), settings.dataDirectories().getFirst());
+            DecommissionMarker.write(dependencies.files(), settings.dataDirectories().getFirst());
         } catch (IOException e) {
             LOG.warn("Failed to write {}; the peers will still reject this data directory", DecommissionMarker.FILE, e);
         }
@@ -343,7 +343,7 @@ public final class Node implements AutoCloseable {
             throw DecommissionMarker.rejection(settings.dataDirectories());
         }
         LOG.info("This broker has been decommissioned and stops. Its data directories can be deleted");
-        ports.platform().runDetached("balsa-decommission", () -> end.accept("the broker was decommissioned"));
+        dependencies.platform().runDetached("balsa-decommission", () -> end.accept("the broker was decommissioned"));
     }
 
     private void brokerFailed(Membership failed, String reason) {
@@ -354,7 +354,7 @@ public final class Node implements AutoCloseable {
 
     private void join(boolean fresh) throws IOException, ConfigException {
         prober.restart();
-        membership = new Membership(settings, ports, prober, fresh);
+        membership = new Membership(settings, dependencies, prober, fresh);
         listDivergences();
         divergences.forEach(LOG::error);
     }

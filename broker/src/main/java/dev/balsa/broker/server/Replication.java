@@ -14,7 +14,7 @@ import dev.balsa.broker.peer.transport.PeerIdentity;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.log.journal.JournalFormat;
 import dev.balsa.raft.ReplicaId;
-import dev.balsa.raft.runtime.HostPorts;
+import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.util.Random;
@@ -82,15 +82,15 @@ final class Replication {
                 admission,
                 leaderships,
                 context.network().raftChannels(TransportSettings.DEFAULT),
-                context.ports().platform().timer("balsa-peers"),
+                context.dependencies().platform().timer("balsa-peers"),
                 TransportSettings.DEFAULT,
                 context.clock(),
-                new Random(context.ports().seeds().getAsLong()));
+                new Random(context.dependencies().seeds().getAsLong()));
     }
 
     private MultiRaftHost openHost(MetadataSource metadata) {
-        long seed = context.ports().seeds().getAsLong();
-        HostPorts ports = new HostPorts(
+        long seed = context.dependencies().seeds().getAsLong();
+        HostDependencies dependencies = new HostDependencies(
                 context.storage().logs(),
                 context.faults().wrap(transport),
                 context.clock(),
@@ -99,6 +99,6 @@ final class Replication {
                 context.fatal()::accept,
                 new MoveThrottle(metadata, context.clock()));
         HostSettings settings = context.settings().host(Runtime.getRuntime().availableProcessors());
-        return context.ports().platform().host(settings, ports, context.network());
+        return context.dependencies().platform().host(settings, dependencies, context.network());
     }
 }

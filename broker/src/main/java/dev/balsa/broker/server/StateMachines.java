@@ -14,32 +14,32 @@ import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.ControllerSettings;
 import dev.balsa.broker.controller.MetadataGroup;
-import dev.balsa.broker.controller.MetadataPorts;
+import dev.balsa.broker.controller.MetadataDependencies;
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.group.GroupTopic;
-import dev.balsa.broker.coordinator.group.host.CoordinatorPorts;
+import dev.balsa.broker.coordinator.group.host.CoordinatorDependencies;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.KnownTopics;
 import dev.balsa.broker.coordinator.group.host.StoredGroups;
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
 import dev.balsa.broker.coordinator.transaction.StoredTransactions;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
-import dev.balsa.broker.coordinator.transaction.TransactionPorts;
+import dev.balsa.broker.coordinator.transaction.TransactionDependencies;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TopicDefaults;
-import dev.balsa.broker.partition.PartitionPorts;
+import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
-import dev.balsa.broker.cluster.replica.LifecyclePorts;
+import dev.balsa.broker.cluster.replica.LifecycleDependencies;
 import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
-import dev.balsa.broker.replication.retention.RetentionPorts;
+import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.MultiRaftHost;
@@ -65,7 +65,7 @@ final class StateMachines {
     private final BrokerSettings settings;
     private final BrokerStorage storage;
     private final MetadataPublisher metadata;
-    private final RetentionPorts retention;
+    private final RetentionDependencies retention;
     private final LeadershipTable leaderships;
     private final ReassignmentReporter reassignments;
     private final ReplicaLifecycle lifecycle;
@@ -83,7 +83,7 @@ final class StateMachines {
         settings = context.settings();
         storage = context.storage();
         ControllerSettings controllerSettings =
-                settings.controller(context.ports().ids());
+                settings.controller(context.dependencies().ids());
         leaderships = replication.leaderships;
         metadataBarrier = new MetadataBarrier(metadata, context.clock());
         retention = settings.retention(context.clusterClock(), metadata, metadataBarrier);
@@ -91,15 +91,15 @@ final class StateMachines {
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
         reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay());
         cleaner = startCleaner();
-        replicas = new Replicas(replication.host, partitionPorts());
+        replicas = new Replicas(replication.host, partitionDependencies());
         topics = new KnownTopics(storage.loaded());
-        coordinators = new Coordinators(replication.host, coordinatorPorts());
-        transactions = new TransactionCoordinators(replication.host, transactionPorts());
+        coordinators = new Coordinators(replication.host, coordinatorDependencies());
+        transactions = new TransactionCoordinators(replication.host, transactionDependencies());
         liveness = new BrokerLiveness(
                 context.clock(),
                 settings.sessionTimeout().toNanos(),
-                settings.capacity(context.ports().platform().heapBytes()));
-        lifecycle = context.resources().add("replica lifecycle", new ReplicaLifecycle(lifecyclePorts()));
+                settings.capacity(context.dependencies().platform().heapBytes()));
+        lifecycle = context.resources().add("replica lifecycle", new ReplicaLifecycle(lifecycleDependencies()));
 
         // The controller starts last, so that no listener misses a metadata change.
         metadata.listen(topics);
@@ -121,7 +121,7 @@ final class StateMachines {
     }
 
     /** Whether the group has a coordinator replica here that executes no requests. Runs on the group's event loop. */
-    boolean isInactiveCoordinator(GroupId group) {
+    boolean isInactiveCoordinator(RaftGroupId group) {
         Coordinator coordinator = coordinators.find(group);
         if (coordinator == null) {
             coordinator = transactions.find(group);
@@ -143,9 +143,9 @@ final class StateMachines {
                 storage.controllers().stream().map(ControllerVoter::replicaId).toList(), metadata);
     }
 
-    private PartitionPorts partitionPorts() {
+    private PartitionDependencies partitionDependencies() {
         TopicDefaults defaults = settings.topicDefaults();
-        return new PartitionPorts(
+        return new PartitionDependencies(
                 context.clock(),
                 producers,
                 leaderships::observe,
@@ -157,7 +157,7 @@ final class StateMachines {
     }
 
     private LogCleaner startCleaner() {
-        BrokerPlatform platform = context.ports().platform();
+        BrokerPlatform platform = context.dependencies().platform();
         ScheduledExecutorService thread = platform.timer("balsa-cleaner");
         context.resources().onClose("log cleaner thread", () -> BrokerThreads.stop(thread));
         return context.resources()
@@ -168,13 +168,13 @@ final class StateMachines {
                                 thread,
                                 context.clock(),
                                 context.clusterClock(),
-                                context.ports().seeds(),
+                                context.dependencies().seeds(),
                                 context.fatal()));
     }
 
-    private CoordinatorPorts coordinatorPorts() {
-        return new CoordinatorPorts(
-                settings.groups(context.ports().platform().heapBytes()),
+    private CoordinatorDependencies coordinatorDependencies() {
+        return new CoordinatorDependencies(
+                settings.groups(context.dependencies().platform().heapBytes()),
                 topics,
                 group -> new StoredGroups(storage.state(), storage.snapshots(), group),
                 context.threads().state(),
@@ -186,9 +186,9 @@ final class StateMachines {
                 context.fatal());
     }
 
-    private TransactionPorts transactionPorts() {
-        return new TransactionPorts(
-                settings.transactions(context.ports().platform().heapBytes()),
+    private TransactionDependencies transactionDependencies() {
+        return new TransactionDependencies(
+                settings.transactions(context.dependencies().platform().heapBytes()),
                 producerId -> CheckedProducerIds.predatesRecovery(producerId, metadata.image()),
                 deliveries -> markers.send(deliveries),
                 group -> new StoredTransactions(storage.state(), storage.snapshots(), group),
@@ -201,8 +201,8 @@ final class StateMachines {
                 context.fatal());
     }
 
-    private LifecyclePorts lifecyclePorts() {
-        return new LifecyclePorts(
+    private LifecycleDependencies lifecycleDependencies() {
+        return new LifecycleDependencies(
                 storage.self(),
                 storage.logs(),
                 replicas,
@@ -217,13 +217,13 @@ final class StateMachines {
     }
 
     private MetadataGroup startController(MultiRaftHost host, ControllerSettings controllerSettings) {
-        MetadataPorts ports = new MetadataPorts(
+        MetadataDependencies dependencies = new MetadataDependencies(
                 controllerSettings,
                 context.initialControllerIds(),
                 storage.images(),
                 metadata,
                 liveness,
-                context.ports().ids(),
+                context.dependencies().ids(),
                 context.stampClock(),
                 this::onControllerStatus,
                 targetControllers(),
@@ -237,7 +237,7 @@ final class StateMachines {
                 new RecordEntryFactory(context.stampClock()),
                 storage.images().attach((PartitionLog) storage.metadataLog()),
                 group -> {
-                    started[0] = new MetadataGroup(group, ports);
+                    started[0] = new MetadataGroup(group, dependencies);
                     return started[0].listener();
                 });
         return Objects.requireNonNull(started[0], "the host creates the listener before start returns");
@@ -246,6 +246,6 @@ final class StateMachines {
     private void onControllerStatus(RaftStatus status) {
         controllerVoters = status.configuration().voters();
         ReplicaId leader = status.leader();
-        leaderships.observe(GroupId.METADATA, status.term(), leader == null ? Leadership.UNKNOWN : leader.brokerId());
+        leaderships.observe(RaftGroupId.METADATA, status.term(), leader == null ? Leadership.UNKNOWN : leader.brokerId());
     }
 }

@@ -7,7 +7,7 @@ import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.io.FileIo;
-import dev.balsa.raft.runtime.HostPorts;
+import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.io.IOException;
@@ -67,11 +67,11 @@ final class SystemPlatform implements BrokerPlatform {
      * mostly wake each other and wait for a CPU. With more threads, most messages cross threads anyway.
      */
     @Override
-    public MultiRaftHost host(HostSettings settings, HostPorts ports, BrokerNetwork network) {
+    public MultiRaftHost host(HostSettings settings, HostDependencies dependencies, BrokerNetwork network) {
         if (settings.loops() == 1 && network instanceof NettyNetwork(EventLoops loops, var _) && loops.isOneThread()) {
-            return MultiRaftHost.sharing(loops.group().next(), settings, ports);
+            return MultiRaftHost.sharing(loops.group().next(), settings, dependencies);
         }
-        return MultiRaftHost.threaded(settings, ports);
+        return MultiRaftHost.threaded(settings, dependencies);
     }
 
     @Override

@@ -26,7 +26,7 @@ import dev.balsa.broker.testing.OpenAccess;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.TestContext;
 import dev.balsa.common.record.ProducerStamp;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -124,7 +124,7 @@ class FrontEndTest implements LeaderLookup {
 
     @Override
     public Route find(PartitionId partition) {
-        return new Route.Known(new GroupId(10), REMOTE_LEADER);
+        return new Route.Known(new RaftGroupId(10), REMOTE_LEADER);
     }
 
     @Override

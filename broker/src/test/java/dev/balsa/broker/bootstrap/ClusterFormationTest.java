@@ -3,7 +3,7 @@ package dev.balsa.broker.bootstrap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.proto.internal.v1.DirectoryHistory;
+import dev.balsa.proto.internal.v1.DirectoryLineage;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import dev.balsa.proto.internal.v1.NodeState;
 import dev.balsa.proto.internal.v1.ProbeRequest;
@@ -66,7 +66,7 @@ class ClusterFormationTest {
         wiped.state = wiped.state.toBuilder()
                 .setClusterId("wiped")
                 .addInitialControllers("0@h:1:" + newId())
-                .setHistory(DirectoryHistory.newBuilder().addStarts(DirectoryStart.getDefaultInstance()))
+                .setLineage(DirectoryLineage.newBuilder().addStarts(DirectoryStart.getDefaultInstance()))
                 .build();
         nodes.get(1).run(() -> {});
         takeMessages().forEach(Runnable::run);
@@ -147,7 +147,7 @@ class ClusterFormationTest {
                                 identity -> state = state.toBuilder()
                                         .setClusterId(identity.clusterId())
                                         .addAllInitialControllers(identity.initialControllers())
-                                        .setHistory(DirectoryHistory.newBuilder()
+                                        .setLineage(DirectoryLineage.newBuilder()
                                                 .addStarts(DirectoryStart.getDefaultInstance()))
                                         .build(),
                                 () -> prober.poll(formation));

@@ -10,7 +10,7 @@ class GossipScheduleTest {
     private static final int INTERVALS = 30;
 
     @Test
-    void everyPeerOfASmallClusterReceivesAllHistoriesInEveryInterval() {
+    void everyPeerOfASmallClusterReceivesAllLineagesInEveryInterval() {
         assertMessagesPerInterval(2, 2);
         assertMessagesPerInterval(8, 8);
     }

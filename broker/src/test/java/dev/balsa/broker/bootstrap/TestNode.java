@@ -4,7 +4,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.proto.internal.v1.DirectoryStart;
-import dev.balsa.proto.internal.v1.HistoryState;
+import dev.balsa.proto.internal.v1.LineageState;
 import dev.balsa.proto.internal.v1.NodeState;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;
@@ -31,7 +31,7 @@ final class TestNode implements RollbackDetector.Host {
         }
 
         TestNode format(ReplicaId id, String host) throws IOException {
-            return new TestNode(this, id, host, HistoryState.getDefaultInstance());
+            return new TestNode(this, id, host, LineageState.getDefaultInstance());
         }
     }
 
@@ -45,16 +45,16 @@ final class TestNode implements RollbackDetector.Host {
                 throw new AssertionError("the test sends the probes");
             },
             Runnable::run);
-    final HistoryStore store;
+    final LineageStore store;
     final RollbackDetector detector;
 
-    private TestNode(Cluster cluster, ReplicaId id, String host, HistoryState stored) throws IOException {
+    private TestNode(Cluster cluster, ReplicaId id, String host, LineageState stored) throws IOException {
         this.cluster = cluster;
         this.id = id;
         this.host = host;
         cluster.groups.stream().flatMap(List::stream).forEach(node -> listed.put(node, Endpoint.parse("live" + node + ":1")));
         disk.createDirectories(DATA);
-        HistoryFile file = new HistoryFile(disk, DATA);
+        LineageFile file = new LineageFile(disk, DATA);
         file.read();
         file.write(stored);
         NodeState self = NodeState.newBuilder()
@@ -71,14 +71,14 @@ final class TestNode implements RollbackDetector.Host {
                 .setTimeMs(starts)
                 .addPositions(0)
                 .build();
-        store = HistoryStore.open(disk, DATA, self, start, () -> List.of(0L));
+        store = LineageStore.open(disk, DATA, self, start, () -> List.of(0L));
         detector = new RollbackDetector(self, store, prober, this, 0);
         detector.started();
     }
 
     TestNode copyTo(String otherHost) throws IOException {
         store.flush();
-        return new TestNode(cluster, id, otherHost, new HistoryFile(disk, DATA).read());
+        return new TestNode(cluster, id, otherHost, new LineageFile(disk, DATA).read());
     }
 
     TestNode restart() throws IOException {

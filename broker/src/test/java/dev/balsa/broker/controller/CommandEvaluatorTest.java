@@ -30,7 +30,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
 import java.util.List;
@@ -74,7 +74,7 @@ class CommandEvaluatorTest {
     }
 
     private CommandResult execute(ControllerCommand command) throws FailureException {
-        Decision decision = evaluator.evaluate(image, command);
+        CommandDecision decision = evaluator.evaluate(image, command);
         image = new ImageBuilder(image).applyAll(decision.records()).image();
         return decision.result();
     }
@@ -258,7 +258,7 @@ class CommandEvaluatorTest {
 
     @Test
     void validateOnlyWritesNoRecords() throws FailureException {
-        Decision decision = evaluator.evaluate(image, new CreateTopic("t", 3, 2, Map.of(), true));
+        CommandDecision decision = evaluator.evaluate(image, new CreateTopic("t", 3, 2, Map.of(), true));
         assertTrue(decision.records().isEmpty());
         assertEquals(
                 3,
@@ -351,7 +351,7 @@ class CommandEvaluatorTest {
                 .records()
                 .isEmpty());
         assertTrue(evaluator
-                .evaluate(image, new ReportReplicas(new GroupId(77), 0, target))
+                .evaluate(image, new ReportReplicas(new RaftGroupId(77), 0, target))
                 .records()
                 .isEmpty());
     }

@@ -63,7 +63,7 @@ class MembershipControlTest {
     private MetadataImage image = MetadataImage.EMPTY;
 
     private CommandResult execute(ControllerCommand command) throws FailureException {
-        Decision decision = evaluator.evaluate(image, command);
+        CommandDecision decision = evaluator.evaluate(image, command);
         image = new ImageBuilder(image).applyAll(decision.records()).image();
         return decision.result();
     }

@@ -95,7 +95,7 @@ class MetadataGroupModelTest {
         private void start(int i) throws IOException {
             MetadataImage loaded = TestState.image(stores[i], groups[i].self).load();
             publishers[i] = new MetadataPublisher(loaded);
-            MetadataPorts ports = new MetadataPorts(
+            MetadataDependencies dependencies = new MetadataDependencies(
                     ControllerSettings.DEFAULT,
                     List.of(0, 1, 2),
                     TestState.image(stores[i], groups[i].self),
@@ -105,12 +105,12 @@ class MetadataGroupModelTest {
                     wallClock,
                     status -> {},
                     new NoReassignment(),
-                    new TestRetention().ports(new ManualClock()),
+                    new TestRetention().dependencies(new ManualClock()),
                     Runnable::run,
                     reason -> {
                         throw new AssertionError("seed " + seed + ": " + reason);
                     });
-            replicas[i] = new MetadataGroup(groups[i], ports);
+            replicas[i] = new MetadataGroup(groups[i], dependencies);
             groups[i].attach(replicas[i].listener());
             groups[i].committed = loaded.version();
         }

@@ -65,7 +65,7 @@ class MetadataGroupTest {
     private MetadataGroup controller = start();
 
     private MetadataGroup start() {
-        MetadataPorts ports = new MetadataPorts(
+        MetadataDependencies dependencies = new MetadataDependencies(
                 ControllerSettings.DEFAULT,
                 List.of(1),
                 TestState.image(memory, group.self),
@@ -75,10 +75,10 @@ class MetadataGroupTest {
                 wallClock,
                 status -> {},
                 new NoReassignment(),
-                retention.ports(new ManualClock()),
+                retention.dependencies(new ManualClock()),
                 task -> worker.execute(task),
                 fatal::add);
-        MetadataGroup started = new MetadataGroup(group, ports);
+        MetadataGroup started = new MetadataGroup(group, dependencies);
         group.attach(started.listener());
         return started;
     }

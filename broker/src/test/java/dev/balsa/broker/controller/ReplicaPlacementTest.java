@@ -9,7 +9,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -107,7 +107,7 @@ class ReplicaPlacementTest {
         ImageBuilder builder = new ImageBuilder(image).apply(new TopicCreated("t" + id, id, 3, new TreeMap<>()));
         ReplicaPlacement placement = new ReplicaPlacement(image, brokers);
         for (int i = 0; i < 3; i++) {
-            GroupId group = new GroupId(image.nextGroupId() + i);
+            RaftGroupId group = new RaftGroupId(image.nextGroupId() + i);
             builder.apply(new PartitionCreated(id, new PartitionImage(i, group, placement.next(3))));
         }
         return builder.image();

@@ -1,7 +1,7 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.testing.FakeLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.EntryFactory;
 import dev.balsa.raft.core.PeerStatus;
@@ -52,7 +52,7 @@ final class ScriptedGroup implements RaftGroup {
         this.self = new ReplicaId(brokerId, new UUID(brokerId, brokerId));
         this.entries = entries;
         this.segments = new FakeLog(
-                new GroupDescriptor(GroupId.METADATA, "__metadata", new UUID(0, 0), 0, self, Configuration.EMPTY));
+                new GroupDescriptor(RaftGroupId.METADATA, "__metadata", new UUID(0, 0), 0, self, Configuration.EMPTY));
     }
 
     void attach(GroupListener application) {
@@ -110,8 +110,8 @@ final class ScriptedGroup implements RaftGroup {
     }
 
     @Override
-    public GroupId id() {
-        return GroupId.METADATA;
+    public RaftGroupId id() {
+        return RaftGroupId.METADATA;
     }
 
     @Override

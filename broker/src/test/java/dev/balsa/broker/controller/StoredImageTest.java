@@ -15,7 +15,7 @@ import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.replication.store.RocksStateStore;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.log.io.NioFileIo;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -105,16 +105,16 @@ class StoredImageTest {
         Random random = new Random(seed);
         RandomMetadataRecords records = new RandomMetadataRecords(random);
         List<List<MetadataRecord>> log = new ArrayList<>();
-        List<Map<GroupId, ReplicaTask>> tasksAt = new ArrayList<>(List.of(Map.of()));
+        List<Map<RaftGroupId, ReplicaTask>> tasksAt = new ArrayList<>(List.of(Map.of()));
         MemoryStateStore memory = new MemoryStateStore();
         StoredImage store = TestState.image(memory, SELF);
         MetadataImage image = MetadataImage.EMPTY;
-        TreeMap<GroupId, ReplicaTask> expected = new TreeMap<>();
+        TreeMap<RaftGroupId, ReplicaTask> expected = new TreeMap<>();
         for (int round = 0; round < 60; round++) {
             log.add(records.next(image));
-            Set<GroupId> before = placedHere(image);
+            Set<RaftGroupId> before = placedHere(image);
             image = apply(store, image, log.getLast());
-            Set<GroupId> after = placedHere(image);
+            Set<RaftGroupId> after = placedHere(image);
             after.stream()
                     .filter(group -> !before.contains(group))
                     .forEach(group -> expected.put(group, ReplicaTask.CREATE));
@@ -136,7 +136,7 @@ class StoredImageTest {
         while (store.tasks().isEmpty()) {
             image = apply(store, image, random.next(image));
         }
-        GroupId group = store.tasks().firstKey();
+        RaftGroupId group = store.tasks().firstKey();
         PartitionAssignment placed = Objects.requireNonNull(image.partition(group));
         apply(store, image, List.of(new MetadataRecord.TopicDeleted(placed.topicId())));
 
@@ -149,8 +149,8 @@ class StoredImageTest {
         assertFalse(store.tasks().containsKey(group));
     }
 
-    private static Set<GroupId> placedHere(MetadataImage image) {
-        Set<GroupId> placed = new TreeSet<>();
+    private static Set<RaftGroupId> placedHere(MetadataImage image) {
+        Set<RaftGroupId> placed = new TreeSet<>();
         for (PartitionAssignment assignment : image.partitions().values()) {
             if (image.placedReplicas(assignment.partition()).contains(SELF)) {
                 placed.add(assignment.partition().group());

@@ -2,7 +2,7 @@ package dev.balsa.broker.fault;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
@@ -62,7 +62,7 @@ class FaultyTransportTest {
     private static List<GroupMessage> message(long group) {
         ReplicaId one = new ReplicaId(1, new UUID(0, 1));
         ReplicaId two = new ReplicaId(2, new UUID(0, 2));
-        return List.of(new GroupMessage(new GroupId(group), two, one, new RaftMessage.TimeoutNow(1)));
+        return List.of(new GroupMessage(new RaftGroupId(group), two, one, new RaftMessage.TimeoutNow(1)));
     }
 
     @Test

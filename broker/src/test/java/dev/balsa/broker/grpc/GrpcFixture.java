@@ -18,7 +18,7 @@ import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.testing.OpenAccess;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.proto.v1.TopicPartition;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
@@ -95,7 +95,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     }
 
     static Route known(long group, LeaderAddress leader) {
-        return new Route.Known(new GroupId(group), leader);
+        return new Route.Known(new RaftGroupId(group), leader);
     }
 
     /** Another broker with these services, which leads nothing by itself. */

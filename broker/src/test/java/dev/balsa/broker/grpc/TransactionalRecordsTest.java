@@ -44,7 +44,7 @@ import dev.balsa.proto.v1.ProduceStreamResponse;
 import dev.balsa.proto.v1.RecordFormat;
 import dev.balsa.proto.v1.SubscribeRequest;
 import dev.balsa.proto.v1.SubscribeResponse;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.Proposal;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.log.Entry;
@@ -114,7 +114,7 @@ class TransactionalRecordsTest {
 
     @Test
     void partitionsOfOneRequestShareARegistration() throws IOException {
-        GroupId second = new GroupId(2);
+        RaftGroupId second = new RaftGroupId(2);
         FakeGroup group = startLeader(second, 1);
         var other = write(PRODUCER).setTarget(GrpcFixture.TARGET.toBuilder().setPartition(1));
         var call = new RecordedCall<ProduceRequest, ProduceResponse>();
@@ -126,7 +126,7 @@ class TransactionalRecordsTest {
         assertTrue(call.response().getResultsList().stream().allMatch(PartitionWriteResult::hasAppended));
         assertEquals(1, world.coordinator.calls.size());
         assertEquals(
-                List.of(new GroupId(1), second),
+                List.of(new RaftGroupId(1), second),
                 world.coordinator.calls.getFirst().participants());
     }
 
@@ -292,7 +292,7 @@ class TransactionalRecordsTest {
         CheckedBatch batch = Batches.checked(Batches.bytes(stamp, "x".repeat(1_000_000)));
         List<FakeGroup> groups = new ArrayList<>();
         for (int partition = 1; partition <= 20; partition++) {
-            FakeGroup group = startLeader(new GroupId(1 + partition), partition);
+            FakeGroup group = startLeader(new RaftGroupId(1 + partition), partition);
             var abort = new TransactionMarker(PRODUCER, (short) 0, 1, false, true);
             for (Proposal proposal : List.of(
                     new BatchProposal(batch), new ControlProposal(EntryKind.MARKER, MarkerPayload.encode(abort)))) {
@@ -332,7 +332,7 @@ class TransactionalRecordsTest {
         commit();
     }
 
-    private FakeGroup startLeader(GroupId id, int partition) throws IOException {
+    private FakeGroup startLeader(RaftGroupId id, int partition) throws IOException {
         world.replicas.start(
                 new FakeLog(ReplicaFixture.descriptor(id, "orders", partition)),
                 PartitionSettings.DEFAULT,

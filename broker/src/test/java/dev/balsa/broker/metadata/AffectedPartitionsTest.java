@@ -3,7 +3,7 @@ package dev.balsa.broker.metadata;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +19,7 @@ class AffectedPartitionsTest {
         return new ImageBuilder(image)
                 .apply(new MetadataRecord.TopicCreated("t" + id, topic, 1, new TreeMap<>(configs)))
                 .apply(new MetadataRecord.PartitionCreated(
-                        topic, new PartitionImage(0, new GroupId(id), List.of(new ReplicaId(1, new UUID(1, 1))))))
+                        topic, new PartitionImage(0, new RaftGroupId(id), List.of(new ReplicaId(1, new UUID(1, 1))))))
                 .image();
     }
 

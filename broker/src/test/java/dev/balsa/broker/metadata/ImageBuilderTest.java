@@ -12,7 +12,7 @@ import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.Random;
@@ -31,7 +31,7 @@ class ImageBuilderTest {
     }
 
     private static MetadataRecord partition(UUID topic, int partition, long group) {
-        return new PartitionCreated(topic, new PartitionImage(partition, new GroupId(group), List.of(REPLICA)));
+        return new PartitionCreated(topic, new PartitionImage(partition, new RaftGroupId(group), List.of(REPLICA)));
     }
 
     private static MetadataImage image(MetadataRecord... records) {
@@ -46,8 +46,8 @@ class ImageBuilderTest {
         assertEquals(2, topic.partitions().size());
         assertSame(topic, image.topic(TOPIC));
         assertEquals(
-                1, requireNonNull(image.partition(new GroupId(2))).partition().partition());
-        assertEquals(requireNonNull(image.partition(new GroupId(2))), image.partition("logs", 1));
+                1, requireNonNull(image.partition(new RaftGroupId(2))).partition().partition());
+        assertEquals(requireNonNull(image.partition(new RaftGroupId(2))), image.partition("logs", 1));
         assertNull(image.partition("logs", 2));
         assertNull(image.partition("logs", -1));
         assertNull(image.partition("other", 0));
@@ -82,7 +82,7 @@ class ImageBuilderTest {
         assertTrue(
                 second.delta().created().isEmpty(), "a partition deleted in the same delta is not listed as created");
         assertEquals(
-                List.of(new GroupId(1), new GroupId(2), new GroupId(3)),
+                List.of(new RaftGroupId(1), new RaftGroupId(2), new RaftGroupId(3)),
                 second.delta().deleted().stream()
                         .map(deleted -> deleted.partition().group())
                         .toList());
@@ -125,7 +125,7 @@ class ImageBuilderTest {
                     .version(round)
                     .applyAll(records.next(image))
                     .image();
-            TreeMap<GroupId, PartitionAssignment> expected = new TreeMap<>();
+            TreeMap<RaftGroupId, PartitionAssignment> expected = new TreeMap<>();
             for (TopicImage topic : image.topics().values()) {
                 topic.partitions()
                         .forEach(partition -> expected.put(

@@ -3,7 +3,7 @@ package dev.balsa.broker.metadata;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.proto.internal.v1.MetadataFact;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class PartitionCutTest {
     private static final MetadataRecord.PartitionCut RECORD =
-            new MetadataRecord.PartitionCut(new GroupId(1), new LogCut(100, 20));
+            new MetadataRecord.PartitionCut(new RaftGroupId(1), new LogCut(100, 20));
 
     @Test
     void cutSurvivesTheLogTheStoredImageAndAReassignment() throws Exception {

@@ -18,7 +18,7 @@ import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
 import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -146,7 +146,7 @@ public final class RandomMetadataRecords {
             for (int r = random.nextInt(3); r >= 0; r--) {
                 replicas.add(new ReplicaId(r, new UUID(r, 0)));
             }
-            records.add(new PartitionCreated(topicId, new PartitionImage(first + i, new GroupId(group++), replicas)));
+            records.add(new PartitionCreated(topicId, new PartitionImage(first + i, new RaftGroupId(group++), replicas)));
         }
     }
 

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.partition.common.Leadership;
+import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.fetch.CommitWaiter;
 import dev.balsa.broker.partition.fetch.Isolation;
@@ -303,7 +303,7 @@ class ReadTest {
         full.group.leadReady(1);
         full.produce(Batches.plain("a"), Acks.NONE);
         full.group.commitAll();
-        Leadership leadership = new Leadership(full.replica.partition());
+        PartitionLeadership leadership = new PartitionLeadership(full.replica.partition());
         leadership.update(full.group.status());
         ReadPath reads = new ReadPath(
                 full.group,

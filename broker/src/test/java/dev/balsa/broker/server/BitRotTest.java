@@ -114,7 +114,7 @@ class BitRotTest {
                 .atMost(Duration.ofSeconds(30))
                 .pollInterval(Duration.ofMillis(50))
                 .ignoreExceptions()
-                .until(() -> status(id).getRepairedRanges() > 0 && status(id).getDamagedRanges() == 0);
+                .until(() -> status(id).getRepairedRanges() > 0 && status(id).getCorruptRanges() == 0);
     }
 
     @Test

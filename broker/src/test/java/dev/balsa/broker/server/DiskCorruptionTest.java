@@ -123,7 +123,7 @@ class DiskCorruptionTest {
                     assertEquals(0, cluster.getUnderReplicatedCount(), "under-replicated partitions");
                     for (ClusterBroker broker : cluster.getBrokersList()) {
                         assertTrue(broker.getAlive(), () -> "broker " + broker.getId() + " is not alive");
-                        assertEquals(0, broker.getDamagedRanges(), () -> "corrupt ranges of broker " + broker.getId());
+                        assertEquals(0, broker.getCorruptRanges(), () -> "corrupt ranges of broker " + broker.getId());
                     }
                     assertEquals(PARTITIONS, replicas(brokers, victim), "replicas of the corrupted broker");
                     assertEquals("", differentSegments(brokers));

@@ -158,7 +158,7 @@ class DiskFaultsTest {
         assertNotNull(brokers.broker(failing).disk().failure());
         disk(failing).failSyncs(directory);
         writeToAll(other);
-        await("the history file fails too", () -> brokers.node(failing).failure() != null);
+        await("the lineage file fails too", () -> brokers.node(failing).failure() != null);
         brokers.kill(failing);
         writeToAll(other);
         assertReadable(other);

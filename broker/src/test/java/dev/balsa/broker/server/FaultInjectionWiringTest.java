@@ -18,7 +18,7 @@ class FaultInjectionWiringTest {
     Path directory;
 
     private final ResourceStack opened = new ResourceStack();
-    private final BrokerPorts systemPorts = BrokerPorts.system();
+    private final BrokerDependencies system = BrokerDependencies.system();
 
     private FaultInjection injection(boolean isEnabled) throws Exception {
         return FaultInjection.of(
@@ -26,7 +26,7 @@ class FaultInjectionWiringTest {
                         .overrides(Map.of(
                                 "log.dir", directory.toString(), "fault.injection.enable", Boolean.toString(isEnabled)))
                         .read()),
-                systemPorts,
+                system,
                 opened,
                 () -> {});
     }
@@ -35,7 +35,7 @@ class FaultInjectionWiringTest {
     void wrapsNothingWhenDisabled() throws Exception {
         FaultInjection injection = injection(false);
         Runnable work = () -> {};
-        assertSame(systemPorts, injection.ports());
+        assertSame(system, injection.dependencies());
         assertSame(NETWORK, injection.wrap(NETWORK));
         assertSame(HOST, injection.wrap(HOST));
         assertSame(work, injection.periodic(work));
@@ -44,8 +44,8 @@ class FaultInjectionWiringTest {
     @Test
     void wrapsPortsAndTransportWhenEnabled() throws Exception {
         FaultInjection injection = injection(true);
-        assertNotSame(systemPorts.files(), injection.ports().files());
-        assertNotSame(systemPorts.wallClock(), injection.ports().wallClock());
+        assertNotSame(system.files(), injection.dependencies().files());
+        assertNotSame(system.wallClock(), injection.dependencies().wallClock());
         assertNotSame(NETWORK, injection.wrap(NETWORK));
         assertNotSame(HOST, injection.wrap(HOST));
         opened.close();

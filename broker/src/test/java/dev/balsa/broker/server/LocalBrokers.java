@@ -151,11 +151,11 @@ final class LocalBrokers implements AutoCloseable {
 
     /** Starts a node without waiting for it. */
     Node launch(int id, Map<String, String> options, FileIo files) throws IOException, ConfigException {
-        BrokerPorts system = BrokerPorts.system();
+        BrokerDependencies system = BrokerDependencies.system();
         InstantSource wallClock = () -> Instant.now().plus(clockErrors.getOrDefault(id, Duration.ZERO));
         Node node = Node.start(
                 BrokerSettings.of(new ConfigReader().overrides(options).read()),
-                new BrokerPorts(system.clock(), wallClock, system.seeds(), files, system.ids(), system.platform()),
+                new BrokerDependencies(system.clock(), wallClock, system.seeds(), files, system.ids(), system.platform()),
                 reason -> fatal.add("broker " + id + ": " + reason));
         running.put(id, node);
         return node;

@@ -140,11 +140,11 @@ class OldDataDirectoryTest {
 
     /** @param written stops the clock, so that the fixture's offsets, transactions and producer state do not expire */
     private static Node start(LocalBrokers brokers, Instant written) throws Exception {
-        BrokerPorts machine = BrokerPorts.system();
+        BrokerDependencies machine = BrokerDependencies.system();
         return Node.start(
                 BrokerSettings.of(
                         new ConfigReader().overrides(brokers.options(1)).read()),
-                new BrokerPorts(
+                new BrokerDependencies(
                         machine.clock(),
                         InstantSource.fixed(written),
                         machine.seeds(),

@@ -10,7 +10,7 @@ import dev.balsa.log.io.NioFileIo;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ListReplicasRequest;
 import dev.balsa.proto.v1.ReplicaStatus;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.HardState;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -81,7 +81,7 @@ class ReplacedDiskTest {
     @Test
     void emptyDiskDoesNotHelpToElectALeaderThatLacksRecords() throws Exception {
         try (LocalBrokers brokers = new LocalBrokers(directory, 3, 3)) {
-            Map<GroupId, HardState> votes = leaveTwoThatLackTheRecords(brokers, false);
+            Map<RaftGroupId, HardState> votes = leaveTwoThatLackTheRecords(brokers, false);
             Awaitility.await()
                     .during(Duration.ofSeconds(4))
                     .atMost(Duration.ofSeconds(20))
@@ -110,7 +110,7 @@ class ReplacedDiskTest {
     }
 
     /** @return terms and votes of broker 2 before it is alone with the empty disk */
-    private static Map<GroupId, HardState> leaveTwoThatLackTheRecords(LocalBrokers brokers, boolean forgeIdentity)
+    private static Map<RaftGroupId, HardState> leaveTwoThatLackTheRecords(LocalBrokers brokers, boolean forgeIdentity)
             throws Exception {
         for (int id = 1; id <= 3; id++) {
             brokers.start(id);
@@ -131,14 +131,14 @@ class ReplacedDiskTest {
             // Broker 2 would otherwise detect the forgery as a rollback.
             Files.delete(brokers.directory(2).resolve("balsa.history"));
         }
-        Map<GroupId, HardState> votes = votes(brokers, 2);
+        Map<RaftGroupId, HardState> votes = votes(brokers, 2);
         brokers.start(2);
         brokers.start(3);
         return votes;
     }
 
     /** Term and vote of every replica of a broker that is down, as recovery finds them in its journal. */
-    private static Map<GroupId, HardState> votes(LocalBrokers brokers, int broker) throws IOException {
+    private static Map<RaftGroupId, HardState> votes(LocalBrokers brokers, int broker) throws IOException {
         try (JournaledLogStore store =
                 JournaledLogStore.open(new NioFileIo(), brokers.directory(broker), LogStoreSettings.DEFAULT)) {
             return store.groups().stream()

@@ -110,7 +110,7 @@ class SeveralDirectoriesTest {
                 statuses.stream().mapToInt(DataDirectoryStatus::getReplicas).sum());
         for (DataDirectoryStatus one : statuses) {
             assertEquals("OPEN", one.getState());
-            assertEquals(0, one.getDamagedRanges());
+            assertEquals(0, one.getCorruptRanges());
             assertTrue(one.getSyncs() > 0 && one.getJournalBytes() >= 4096 * one.getSyncs(), one::toString);
             assertTrue(
                     one.getJournalBodyBytes() > 0 && one.getJournalBodyBytes() < one.getJournalBytes(), one::toString);

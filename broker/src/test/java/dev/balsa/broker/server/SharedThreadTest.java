@@ -11,7 +11,7 @@ import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.raft.runtime.GroupMessage;
-import dev.balsa.raft.runtime.HostPorts;
+import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.MultiRaftHost;
@@ -133,10 +133,10 @@ class SharedThreadTest {
                 List.of(directory),
                 new LogStoreSettings(64 << 10, 3, SegmentSettings.DEFAULT, 1, 1, 0),
                 clock::nanos);
-        HostPorts ports =
-                new HostPorts(store, new NoPeers(), clock, _ -> new Random(1), Runnable::run, Assertions::fail);
+        HostDependencies dependencies =
+                new HostDependencies(store, new NoPeers(), clock, _ -> new Random(1), Runnable::run, Assertions::fail);
         return new SystemPlatform()
-                .host(HostSettings.DEFAULT.withLoops(loops), ports, new NettyNetwork(network, BrokerSecurity.none()));
+                .host(HostSettings.DEFAULT.withLoops(loops), dependencies, new NettyNetwork(network, BrokerSecurity.none()));
     }
 
     private static final class NoPeers implements PeerTransport {

@@ -1,6 +1,6 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.EntryFactory;
 import dev.balsa.raft.core.PeerStatus;
@@ -244,7 +244,7 @@ public final class FakeGroup implements RaftGroup {
     // ---- RaftGroup ----
 
     @Override
-    public GroupId id() {
+    public RaftGroupId id() {
         return log.descriptor().group();
     }
 

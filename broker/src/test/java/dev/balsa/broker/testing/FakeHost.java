@@ -1,6 +1,6 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.EntryFactory;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.GroupListener;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Hosts {@link FakeGroup}s. */
 public final class FakeHost implements RaftHost {
-    private final Map<GroupId, FakeGroup> groups = new ConcurrentHashMap<>();
+    private final Map<RaftGroupId, FakeGroup> groups = new ConcurrentHashMap<>();
 
     @Override
     public RaftGroup start(
@@ -31,7 +31,7 @@ public final class FakeHost implements RaftHost {
     }
 
     @Override
-    public void stop(GroupId group, Runnable whenStopped) {
+    public void stop(RaftGroupId group, Runnable whenStopped) {
         FakeGroup stopped = groups.remove(group);
         if (stopped == null) {
             whenStopped.run();
@@ -41,7 +41,7 @@ public final class FakeHost implements RaftHost {
     }
 
     @Override
-    public @Nullable FakeGroup group(GroupId group) {
+    public @Nullable FakeGroup group(RaftGroupId group) {
         return groups.get(group);
     }
 

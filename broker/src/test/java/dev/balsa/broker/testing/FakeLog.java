@@ -9,7 +9,7 @@ import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.ForwardingFileIo;
 import dev.balsa.log.io.SyncFailedException;
 import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.EntryKind;
@@ -28,7 +28,7 @@ public final class FakeLog implements PartitionLog {
     /** Holds the compacted prefix only. */
     public final CrashFs disk = new CrashFs(1);
 
-    private final CompactedLog compacted = new CompactedLog(new FaultyDisk(), DIRECTORY, new GroupId(1));
+    private final CompactedLog compacted = new CompactedLog(new FaultyDisk(), DIRECTORY, new RaftGroupId(1));
     private boolean failsSync;
     private final GroupDescriptor descriptor;
     private final List<Entry> stored = new ArrayList<>();

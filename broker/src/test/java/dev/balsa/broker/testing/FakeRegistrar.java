@@ -7,7 +7,7 @@ import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.produce.Registration;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 /** A transaction coordinator that accepts every registration, at once unless the test takes over the responses. */
 public final class FakeRegistrar implements TransactionRegistrar {
     /** One registration. */
-    public record Call(TransactionIdentity transaction, List<GroupId> participants, CompletableFuture<Long> response) {
+    public record Call(TransactionIdentity transaction, List<RaftGroupId> participants, CompletableFuture<Long> response) {
         public void accept() {
             response.complete(numberOf(transaction.producerEpoch()));
         }
@@ -37,7 +37,7 @@ public final class FakeRegistrar implements TransactionRegistrar {
     }
 
     @Override
-    public CompletableFuture<Long> register(TransactionIdentity transaction, List<GroupId> participants) {
+    public CompletableFuture<Long> register(TransactionIdentity transaction, List<RaftGroupId> participants) {
         Call call = new Call(transaction, participants, new CompletableFuture<>());
         calls.add(call);
         if (responds) {

@@ -4,7 +4,7 @@ import dev.balsa.broker.partition.producerstate.AbortedChunk;
 import dev.balsa.broker.partition.producerstate.ProducerState;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.partition.producerstate.TransactionState;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
 import java.util.ArrayList;
@@ -23,9 +23,9 @@ public final class MemoryProducerStates implements ProducerStateStore {
         private long appliedIndex;
     }
 
-    private final Map<GroupId, Stored> groups = new HashMap<>();
-    private final Map<GroupId, Long> durable = new HashMap<>();
-    private final Map<GroupId, SnapshotChunk> staged = new HashMap<>();
+    private final Map<RaftGroupId, Stored> groups = new HashMap<>();
+    private final Map<RaftGroupId, Long> durable = new HashMap<>();
+    private final Map<RaftGroupId, SnapshotChunk> staged = new HashMap<>();
     private final List<Runnable> held = new ArrayList<>();
     private boolean holding;
     private int saves;
@@ -45,7 +45,7 @@ public final class MemoryProducerStates implements ProducerStateStore {
     }
 
     @Override
-    public Saved load(GroupId group) {
+    public Saved load(RaftGroupId group) {
         Stored stored = groups.get(group);
         return stored == null
                 ? Saved.NONE
@@ -63,7 +63,7 @@ public final class MemoryProducerStates implements ProducerStateStore {
     }
 
     @Override
-    public void save(GroupId group, Change change, Runnable whenSaved) {
+    public void save(RaftGroupId group, Change change, Runnable whenSaved) {
         saves++;
         Stored stored = groups.computeIfAbsent(group, ignored -> new Stored());
         stored.appliedIndex = change.appliedIndex();
@@ -81,28 +81,28 @@ public final class MemoryProducerStates implements ProducerStateStore {
     }
 
     @Override
-    public long durableIndex(GroupId group) {
+    public long durableIndex(RaftGroupId group) {
         return durable.getOrDefault(group, 0L);
     }
 
     @Override
-    public void flushSoon(GroupId group) {
+    public void flushSoon(RaftGroupId group) {
         groups.forEach((id, stored) -> durable.put(id, stored.appliedIndex));
     }
 
     @Override
-    public void stage(GroupId group, SnapshotChunk chunk) {
+    public void stage(RaftGroupId group, SnapshotChunk chunk) {
         staged.put(group, chunk);
     }
 
     @Override
-    public byte @Nullable [] staged(GroupId group, EntryId snapshotId) {
+    public byte @Nullable [] staged(RaftGroupId group, EntryId snapshotId) {
         SnapshotChunk chunk = staged.get(group);
         return chunk != null && chunk.metadata().id().equals(snapshotId) ? chunk.bytes() : null;
     }
 
     @Override
-    public void replace(GroupId group, Saved state) {
+    public void replace(RaftGroupId group, Saved state) {
         staged.remove(group);
         groups.remove(group);
         save(group, state.asChange(), () -> {});
@@ -110,13 +110,13 @@ public final class MemoryProducerStates implements ProducerStateStore {
     }
 
     @Override
-    public void replaceLater(GroupId group, Saved state, Runnable whenDurable) {
+    public void replaceLater(RaftGroupId group, Saved state, Runnable whenDurable) {
         replace(group, state);
         whenDurable.run();
     }
 
     @Override
-    public void delete(GroupId group) {
+    public void delete(RaftGroupId group) {
         groups.remove(group);
     }
 }

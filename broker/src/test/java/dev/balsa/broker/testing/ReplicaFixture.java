@@ -1,7 +1,7 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.metadata.TimestampType;
-import dev.balsa.broker.partition.PartitionPorts;
+import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
@@ -17,7 +17,7 @@ import dev.balsa.broker.partition.produce.Registration;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.log.Entry;
@@ -84,28 +84,28 @@ public final class ReplicaFixture {
             long maxUncommittedBytes,
             long maxAbortedBytes) {
         this.states = states;
-        PartitionPorts ports = new PartitionPorts(
+        PartitionDependencies dependencies = new PartitionDependencies(
                 clock,
                 states,
                 (group, term, leaderId) -> leaderships.add(group + " term " + term + " leader " + leaderId),
                 coldReads::add,
                 group -> new NoReassignment(),
                 group -> policy,
-                retention.ports(clock),
+                retention.dependencies(clock),
                 TestRetention.idleCleaner());
-        replicas = new Replicas(host, ports, maxUncommittedBytes, maxAbortedBytes);
-        FakeLog log = new FakeLog(descriptor(new GroupId(1), "orders", 0));
+        replicas = new Replicas(host, dependencies, maxUncommittedBytes, maxAbortedBytes);
+        FakeLog log = new FakeLog(descriptor(new RaftGroupId(1), "orders", 0));
         log.store(stored);
         try {
             replica = replicas.start(log, settings, RaftSettings.DEFAULT);
         } catch (IOException e) {
             throw new AssertionError(e);
         }
-        group = Objects.requireNonNull(host.group(new GroupId(1)));
+        group = Objects.requireNonNull(host.group(new RaftGroupId(1)));
         group.recovered(stored);
     }
 
-    public static GroupDescriptor descriptor(GroupId group, String topic, int partition) {
+    public static GroupDescriptor descriptor(RaftGroupId group, String topic, int partition) {
         ReplicaId self = new ReplicaId(1, new UUID(7, 1));
         return new GroupDescriptor(
                 group, topic, new UUID(9, group.value()), partition, self, Configuration.ofVoters(List.of(self)));

@@ -2,7 +2,7 @@ package dev.balsa.broker.testing;
 
 import dev.balsa.broker.partition.compaction.CleanerSettings;
 import dev.balsa.broker.partition.compaction.LogCleaner;
-import dev.balsa.broker.replication.retention.RetentionPorts;
+import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionSettings;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.retention.RetentionPolicy;
@@ -28,8 +28,8 @@ public final class TestRetention {
         return barrier;
     }
 
-    public RetentionPorts ports(ManualClock clock) {
-        return new RetentionPorts(SETTINGS, clock, group -> () -> policy, () -> barrier);
+    public RetentionDependencies dependencies(ManualClock clock) {
+        return new RetentionDependencies(SETTINGS, clock, group -> () -> policy, () -> barrier);
     }
 
     /** A cleaner for partitions that are never compacted. */

@@ -3,7 +3,7 @@ package dev.balsa.chaos.cluster;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.PortBlock;
-import dev.balsa.broker.server.BrokerPorts;
+import dev.balsa.broker.server.BrokerDependencies;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.server.Node;
 import dev.balsa.common.net.GrpcChannels;
@@ -66,7 +66,7 @@ public final class SingleBroker implements AutoCloseable {
                                     "shutdown.timeout.ms",
                                     "100"))
                             .read()),
-                    BrokerPorts.system().withFiles(files),
+                    BrokerDependencies.system().withFiles(files),
                     fatal::add);
         } catch (ConfigException e) {
             ports.close();

@@ -5,10 +5,10 @@ import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanMinimizer;
 import dev.balsa.chaos.plan.PlanText;
-import dev.balsa.chaos.virtual.VirtualOptions;
-import dev.balsa.chaos.virtual.VirtualResult;
-import dev.balsa.chaos.virtual.VirtualRun;
-import dev.balsa.chaos.virtual.VirtualSeeds;
+import dev.balsa.chaos.simulated.SimulatedOptions;
+import dev.balsa.chaos.simulated.SimulatedResult;
+import dev.balsa.chaos.simulated.SimulatedRun;
+import dev.balsa.chaos.simulated.SimulatedSeeds;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
@@ -62,25 +62,25 @@ final class ClusterSimulator {
         System.setProperty(LOG_LEVEL, Objects.requireNonNullElse(System.getenv(LOG_LEVEL), "off"));
         BrokerLogging.install();
         BrokerLogging.disableAuditLog();
-        VirtualOptions options = options(request).withBrokers(request.nodes());
+        SimulatedOptions options = options(request).withBrokers(request.nodes());
         return request.isReplay() ? replay(request, options, terminal) : runSeeds(request, options, terminal);
     }
 
-    private static VirtualOptions options(Request request) {
+    private static SimulatedOptions options(Request request) {
         if (request.load() == null && !request.operatorFaults() && !request.membership()) {
-            return VirtualOptions.SWARM;
+            return SimulatedOptions.SWARM;
         }
-        return (request.operatorFaults() ? VirtualOptions.OPERATOR_FAULTS : VirtualOptions.DEFAULT)
+        return (request.operatorFaults() ? SimulatedOptions.OPERATOR_FAULTS : SimulatedOptions.DEFAULT)
                 .withMembership(request.membership())
                 .withLoad(Objects.requireNonNullElse(request.load(), LoadKind.RAW));
     }
 
-    private static int runSeeds(Request request, VirtualOptions options, Terminal terminal)
+    private static int runSeeds(Request request, SimulatedOptions options, Terminal terminal)
             throws InterruptedException {
         long startedNanos = System.nanoTime();
         AtomicInteger completed = new AtomicInteger();
-        VirtualSeeds.Summary summary =
-                VirtualSeeds.run(request.from(), request.seeds(), request.threads(), options, result -> {
+        SimulatedSeeds.Summary summary =
+                SimulatedSeeds.run(request.from(), request.seeds(), request.threads(), options, result -> {
                     if (request.verbose() || !result.passed()) {
                         terminal.progress(result.toString());
                     }
@@ -107,7 +107,7 @@ final class ClusterSimulator {
             terminal.line(summary.reportedLosses()
                     + " acknowledged records were lost in rollbacks without a witness and reported by cluster health");
         }
-        VirtualResult failing = summary.firstFailure();
+        SimulatedResult failing = summary.firstFailure();
         if (failing == null) {
             return ExitCode.OK;
         }
@@ -115,15 +115,15 @@ final class ClusterSimulator {
         return ExitCode.FAILED;
     }
 
-    private static int replay(Request request, VirtualOptions options, Terminal terminal) {
-        VirtualOptions replayOptions = request.verbose() ? options.withLines(terminal::line) : options;
+    private static int replay(Request request, SimulatedOptions options, Terminal terminal) {
+        SimulatedOptions replayOptions = request.verbose() ? options.withLines(terminal::line) : options;
         if (request.onlyFaults() != null) {
-            Plan full = VirtualRun.plan(request.from(), replayOptions);
+            Plan full = SimulatedRun.plan(request.from(), replayOptions);
             replayOptions = replayOptions.withPlan(full.with(full.faults().stream()
                     .filter(fault -> request.onlyFaults().contains(fault.id()))
                     .toList()));
         }
-        VirtualResult result = VirtualRun.run(request.from(), replayOptions);
+        SimulatedResult result = SimulatedRun.run(request.from(), replayOptions);
         Path file = request.history();
         if (file != null) {
             write(file, result);
@@ -139,7 +139,7 @@ final class ClusterSimulator {
         return ExitCode.FAILED;
     }
 
-    private static void write(Path file, VirtualResult result) {
+    private static void write(Path file, SimulatedResult result) {
         try {
             HistoryFile.write(file, result.history());
         } catch (IOException e) {
@@ -151,16 +151,16 @@ final class ClusterSimulator {
     }
 
     /** Minimises the failing plan and prints it with the command that reproduces the failure. */
-    private static void explain(VirtualResult failing, VirtualOptions options, Terminal terminal) {
-        Plan full = VirtualRun.plan(failing.seed(), options);
+    private static void explain(SimulatedResult failing, SimulatedOptions options, Terminal terminal) {
+        Plan full = SimulatedRun.plan(failing.seed(), options);
         Plan smallest = PlanMinimizer.minimise(full, MAX_MINIMISING_RUNS, plan -> {
                     // A plan without faults does not pass either, but it shows nothing.
-                    VirtualResult result = VirtualRun.run(failing.seed(), options.withPlan(plan));
+                    SimulatedResult result = SimulatedRun.run(failing.seed(), options.withPlan(plan));
                     return result.violation() != null
                             || !result.checkResult().found().isEmpty();
                 })
                 .smallest();
-        VirtualResult shown = VirtualRun.run(failing.seed(), options.withPlan(smallest));
+        SimulatedResult shown = SimulatedRun.run(failing.seed(), options.withPlan(smallest));
         terminal.line("seed " + failing.seed() + " with the smallest failing plan found:");
         PlanText.lines(smallest).forEach(terminal::line);
         terminal.line(shown.toString());

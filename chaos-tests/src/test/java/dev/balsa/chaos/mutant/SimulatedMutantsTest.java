@@ -6,9 +6,9 @@ import dev.balsa.chaos.check.Anomaly;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanFormatException;
 import dev.balsa.chaos.plan.PlanText;
-import dev.balsa.chaos.virtual.VirtualOptions;
-import dev.balsa.chaos.virtual.VirtualResult;
-import dev.balsa.chaos.virtual.VirtualRun;
+import dev.balsa.chaos.simulated.SimulatedOptions;
+import dev.balsa.chaos.simulated.SimulatedResult;
+import dev.balsa.chaos.simulated.SimulatedRun;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.mutation.MutantLoader;
 import dev.balsa.simulation.engine.InvariantViolation;
@@ -38,8 +38,8 @@ class SimulatedMutantsTest {
             return Math.max(3_000, Long.parseLong(lastStart.replace("ms", "")) + 500);
         }
 
-        VirtualOptions options() {
-            return VirtualOptions.OPERATOR_FAULTS;
+        SimulatedOptions options() {
+            return SimulatedOptions.OPERATOR_FAULTS;
         }
 
         @Override
@@ -48,8 +48,8 @@ class SimulatedMutantsTest {
                 Plan plan = PlanText.parse(Stream.concat(
                                 Stream.of("balsa-plan 1", "duration " + durationMs(faults) + "ms"), faults.stream())
                         .toList());
-                VirtualResult result =
-                        VirtualRun.run(seed, options().withBrokers(3).withPlan(plan));
+                SimulatedResult result =
+                        SimulatedRun.run(seed, options().withBrokers(3).withPlan(plan));
                 System.out.println(result);
                 return Stream.concat(
                                 result.checkResult().found().stream()
@@ -66,8 +66,8 @@ class SimulatedMutantsTest {
         public TransactionProbe() {}
 
         @Override
-        VirtualOptions options() {
-            return VirtualOptions.DEFAULT.withLoad(LoadKind.TRANSACTIONS);
+        SimulatedOptions options() {
+            return SimulatedOptions.DEFAULT.withLoad(LoadKind.TRANSACTIONS);
         }
     }
 
@@ -75,8 +75,8 @@ class SimulatedMutantsTest {
         public CompactionProbe() {}
 
         @Override
-        VirtualOptions options() {
-            return VirtualOptions.DEFAULT.withLoad(LoadKind.COMPACTION);
+        SimulatedOptions options() {
+            return SimulatedOptions.DEFAULT.withLoad(LoadKind.COMPACTION);
         }
     }
 
@@ -86,7 +86,7 @@ class SimulatedMutantsTest {
 
         @Override
         public String apply(long seed) {
-            VirtualResult result = VirtualRun.run(seed, VirtualOptions.SWARM);
+            SimulatedResult result = SimulatedRun.run(seed, SimulatedOptions.SWARM);
             System.out.println(result);
             return result.violation() instanceof InvariantViolation violation
                     ? violation.invariant()

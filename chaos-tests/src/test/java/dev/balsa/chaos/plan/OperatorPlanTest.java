@@ -2,8 +2,8 @@ package dev.balsa.chaos.plan;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.chaos.virtual.VirtualOptions;
-import dev.balsa.chaos.virtual.VirtualRun;
+import dev.balsa.chaos.simulated.SimulatedOptions;
+import dev.balsa.chaos.simulated.SimulatedRun;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -17,7 +17,7 @@ class OperatorPlanTest {
         IntStream.rangeClosed(1, OperatorPlan.BOOTSTRAP_STEPS)
                 .forEach(step -> missing.add(new Fault.BootstrapCrash(step)));
         for (long seed = 1; seed <= 500; seed++) {
-            Plan plan = VirtualRun.plan(seed, VirtualOptions.OPERATOR_FAULTS);
+            Plan plan = SimulatedRun.plan(seed, SimulatedOptions.OPERATOR_FAULTS);
             assertEquals(plan, PlanText.parse(PlanText.lines(plan)));
             plan.faults().forEach(planned -> missing.remove(planned.fault()));
         }

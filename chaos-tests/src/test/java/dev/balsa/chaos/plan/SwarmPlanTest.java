@@ -3,8 +3,8 @@ package dev.balsa.chaos.plan;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.chaos.virtual.VirtualOptions;
-import dev.balsa.chaos.virtual.VirtualRun;
+import dev.balsa.chaos.simulated.SimulatedOptions;
+import dev.balsa.chaos.simulated.SimulatedRun;
 import java.util.EnumSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -29,7 +29,7 @@ class SwarmPlanTest {
         for (long seed = 1; seed <= SEEDS; seed++) {
             long rightFromMs = 0;
             for (PlannedFault planned :
-                    VirtualRun.plan(seed, VirtualOptions.SWARM).faults()) {
+                    SimulatedRun.plan(seed, SimulatedOptions.SWARM).faults()) {
                 if (planned.fault() instanceof Fault.WrongClock clock) {
                     assertTrue(planned.atMs() >= rightFromMs, "seed " + seed);
                     rightFromMs = clock.isCorrected() ? planned.endMs() : Long.MAX_VALUE;

@@ -73,7 +73,7 @@ final class DisksCommand implements Callable<Integer> {
                     directory.path(),
                     directory.state() + (directory.tornWriteCut() ? ", torn write truncated" : ""),
                     directory.replicas(),
-                    directory.damagedRanges(),
+                    directory.corruptRanges(),
                     directory.syncs(),
                     String.format(Locale.ROOT, "%.1f ms", directory.syncMicros() / 1e3),
                     mebibytes(directory.journalBytes()),
@@ -95,7 +95,7 @@ final class DisksCommand implements Callable<Integer> {
         document.put("path", directory.path());
         document.put("state", directory.state());
         document.put("replicas", directory.replicas());
-        document.put("damaged_ranges", directory.damagedRanges());
+        document.put("corrupt_ranges", directory.corruptRanges());
         document.put("syncs", directory.syncs());
         document.put("sync_micros", directory.syncMicros());
         document.put("journal_bytes", directory.journalBytes());

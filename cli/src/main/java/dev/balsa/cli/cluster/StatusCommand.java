@@ -72,7 +72,7 @@ final class StatusCommand implements Callable<Integer> {
 
     private static String disk(BrokerDescription broker) {
         String state = broker.disk().isEmpty() ? "unknown" : broker.disk();
-        return broker.damagedRanges() == 0 ? state : state + ", " + broker.damagedRanges() + " corrupt ranges";
+        return broker.corruptRanges() == 0 ? state : state + ", " + broker.corruptRanges() + " corrupt ranges";
     }
 
     private static Map<String, Object> document(ClusterDescription cluster) {
@@ -121,7 +121,7 @@ final class StatusCommand implements Callable<Integer> {
         document.put("leaders", broker.leaders());
         document.put("replicas", broker.replicas());
         document.put("disk", broker.disk());
-        document.put("damaged_ranges", broker.damagedRanges());
+        document.put("corrupt_ranges", broker.corruptRanges());
         document.put("repaired_ranges", broker.repairedRanges());
         document.put("last_contact_ms", broker.lastContactMs());
         return document;

@@ -16,7 +16,7 @@ import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.io.NioFileIo;
 import dev.balsa.log.io.ReadOnlyFileIo;
 import dev.balsa.log.segment.SegmentSettings;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.Entry;
@@ -90,7 +90,7 @@ class LogCommandTest {
         try (JournaledLogStore store = JournaledLogStore.open(io, directory, settings)) {
             ReplicaId self = new ReplicaId(4, new UUID(1, 2));
             GroupLog log = store.create(List.of(new GroupDescriptor(
-                            new GroupId(7), "logs", new UUID(5, 5), 0, self, Configuration.ofVoters(List.of(self)))))
+                            new RaftGroupId(7), "logs", new UUID(5, 5), 0, self, Configuration.ofVoters(List.of(self)))))
                     .getFirst();
             log.recovered();
             var writer = store.openWriter(durable);

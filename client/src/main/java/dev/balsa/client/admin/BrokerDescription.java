@@ -10,7 +10,7 @@ package dev.balsa.client.admin;
  * @param leaders number of partitions it leads
  * @param replicas number of replicas it hosts
  * @param disk last reported state: OPEN, CONGESTED, READ_ONLY (full) or FAILED; empty if unknown
- * @param damagedRanges corrupt ranges awaiting repair
+ * @param corruptRanges corrupt ranges awaiting repair
  * @param repairedRanges ranges repaired from peers since startup
  * @param rack its {@code broker.rack}; empty if unset
  * @param state ACTIVE, DRAINED or DECOMMISSIONING
@@ -26,7 +26,7 @@ public record BrokerDescription(
         int leaders,
         int replicas,
         String disk,
-        int damagedRanges,
+        int corruptRanges,
         long repairedRanges,
         String rack,
         String state) {}

@@ -5,7 +5,7 @@ package dev.balsa.client.admin;
  *
  * @param state OPEN, CONGESTED, READ_ONLY (full) or FAILED
  * @param replicas number of replicas stored in it
- * @param damagedRanges corrupt ranges awaiting repair
+ * @param corruptRanges corrupt ranges awaiting repair
  * @param syncs number of journal fsyncs
  * @param syncMicros smoothed fsync latency
  * @param journalBytes bytes written to the journal, including padding
@@ -20,7 +20,7 @@ public record DataDirectoryDescription(
         String path,
         String state,
         int replicas,
-        int damagedRanges,
+        int corruptRanges,
         long syncs,
         long syncMicros,
         long journalBytes,

@@ -71,7 +71,7 @@ final class ResponseMapper {
                         broker.getLeaders(),
                         broker.getReplicas(),
                         broker.getDisk(),
-                        broker.getDamagedRanges(),
+                        broker.getCorruptRanges(),
                         broker.getRepairedRanges(),
                         broker.getRack(),
                         broker.getState().isEmpty() ? "ACTIVE" : broker.getState()))
@@ -151,7 +151,7 @@ final class ResponseMapper {
                 response.getPath(),
                 response.getState(),
                 response.getReplicas(),
-                response.getDamagedRanges(),
+                response.getCorruptRanges(),
                 response.getSyncs(),
                 response.getSyncMicros(),
                 response.getJournalBytes(),

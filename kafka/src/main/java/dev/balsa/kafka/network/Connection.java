@@ -3,7 +3,7 @@ package dev.balsa.kafka.network;
 import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
-import dev.balsa.broker.http.listener.ListenerPorts;
+import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.kafka.protocol.ApiTable;
 import dev.balsa.kafka.security.ConnectionLogin;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -41,7 +41,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private final Channel channel;
-    private final ListenerPorts ports;
+    private final ListenerDependencies dependencies;
     private final ApiTable apis;
     private final ConnectionContext context;
     private final ConnectionLogin login;
@@ -58,16 +58,16 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private boolean disconnected;
     private boolean discarding;
 
-    Connection(Channel channel, ListenerPorts ports, ApiTable apis) {
+    Connection(Channel channel, ListenerDependencies dependencies, ApiTable apis) {
         this.channel = channel;
-        this.ports = ports;
+        this.dependencies = dependencies;
         this.apis = apis;
         var shares = new ClientMemory.Shares();
-        context = new ConnectionContext(channel, ports, new MemoryAccount(ports.memory(), shares), this::close);
+        context = new ConnectionContext(channel, dependencies, new MemoryAccount(dependencies.memory(), shares), this::close);
         login = context.login();
-        frames = new FrameReader(() -> new MemoryAccount(ports.memory(), shares), login);
+        frames = new FrameReader(() -> new MemoryAccount(dependencies.memory(), shares), login);
         maxFrameBytes =
-                (int) Math.min(MAX_FRAME_BYTES, ports.memory().requests().limitBytes() * 2 / 5);
+                (int) Math.min(MAX_FRAME_BYTES, dependencies.memory().requests().limitBytes() * 2 / 5);
     }
 
     @Override
@@ -91,7 +91,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         } else if (cause.getCause() instanceof NotSslRecordException) {
             close("it sent plaintext to a TLS port; set its security.protocol to SSL or SASL_SSL");
         } else {
-            close(ports.security()
+            close(dependencies.security()
                     .authenticator()
                     .onHandshakeError(context.listener(), context.clientHost(), cause)
                     .orElseGet(cause::toString));
@@ -107,8 +107,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         if (login.hasExpired()) {
             close(TOKEN_EXPIRED);
         } else if (stalledNanos > STALL_TIMEOUT_NANOS
-                && (isScarce(ports.memory().requests())
-                        || isScarce(ports.memory().responses()))) {
+                && (isScarce(dependencies.memory().requests())
+                        || isScarce(dependencies.memory().responses()))) {
             close("it has been stalled or over its quota for 10 s while memory is scarce");
         } else if ((running.isEmpty() && quietNanos > IDLE_TIMEOUT_NANOS)
                 || (login.isPending() && nowNanos - openedNanos > LOGIN_TIMEOUT_NANOS)) {
@@ -120,7 +120,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private boolean isOverQuota() {
         return !running.isEmpty()
                 && running.element().key() == ApiKeys.PRODUCE
-                && ports.api().produce().throttleTimeMs(context) > 0;
+                && dependencies.api().produce().throttleTimeMs(context) > 0;
     }
 
     /**
@@ -130,7 +130,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void abandonThrottledRequests() {
         if (isOverQuota()
                 && (running.element().expectsResponse()
-                        || isScarce(ports.memory().requests()))) {
+                        || isScarce(dependencies.memory().requests()))) {
             discarding = true;
             running.forEach(Exchange::finish);
             running.clear();
@@ -216,7 +216,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             if (!mayStart(next)) {
                 return;
             }
-            if (ports.isPaused().getAsBoolean()) {
+            if (dependencies.isPaused().getAsBoolean()) {
                 retryLater();
                 return;
             }
@@ -241,7 +241,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             if (!isRawToken && !ConnectionLogin.isPublic(frame.bytes().getShort(0))) {
                 login.require();
             }
-            return new Exchange(context, ports, apis, frame, isRawToken);
+            return new Exchange(context, dependencies, apis, frame, isRawToken);
         } catch (RuntimeException e) {
             frame.memory().close();
             throw e;

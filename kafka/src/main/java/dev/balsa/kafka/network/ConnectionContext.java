@@ -2,7 +2,7 @@ package dev.balsa.kafka.network;
 
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.memory.MemoryAccount;
-import dev.balsa.broker.http.listener.ListenerPorts;
+import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.kafka.protocol.KafkaConnection;
 import dev.balsa.kafka.security.ConnectionLogin;
@@ -30,7 +30,7 @@ final class ConnectionContext implements KafkaConnection {
     private final Map<Class<?>, Object> states = new HashMap<>();
 
     /** @param closer closes the connection for a reason; called on the event loop */
-    ConnectionContext(Channel channel, ListenerPorts ports, MemoryAccount memory, Consumer<String> closer) {
+    ConnectionContext(Channel channel, ListenerDependencies dependencies, MemoryAccount memory, Consumer<String> closer) {
         this.channel = channel;
         this.clientHost = channel.remoteAddress() instanceof InetSocketAddress address
                 ? address.getAddress().getHostAddress()
@@ -39,7 +39,7 @@ final class ConnectionContext implements KafkaConnection {
         this.memory = memory;
         this.closer = closer;
         this.login = new ConnectionLogin(
-                ports.security().authenticator(), ports.api().access(), this, this::certificates);
+                dependencies.security().authenticator(), dependencies.api().access(), this, this::certificates);
         states.put(ConnectionLogin.class, login);
     }
 

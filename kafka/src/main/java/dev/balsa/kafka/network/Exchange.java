@@ -6,7 +6,7 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.http.listener.ListenerPorts;
+import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.ApiTable;
 import dev.balsa.kafka.protocol.BoundedReader;
@@ -44,7 +44,7 @@ final class Exchange implements KafkaRequest {
     private static final int UNCHARGED_RESPONSE_BYTES = 16 << 10;
 
     private final KafkaConnection connection;
-    private final ListenerPorts ports;
+    private final ListenerDependencies dependencies;
     private final ApiHandler<?> handler;
     private final RequestHeader header;
     private final AbstractRequest request;
@@ -65,13 +65,13 @@ final class Exchange implements KafkaRequest {
      */
     Exchange(
             KafkaConnection connection,
-            ListenerPorts ports,
+            ListenerDependencies dependencies,
             ApiTable apis,
             FrameReader.Frame frame,
             boolean isRawToken) {
         this.isRawToken = isRawToken;
         this.connection = connection;
-        this.ports = ports;
+        this.dependencies = dependencies;
         memory = frame.memory();
         ByteBuffer bytes = frame.bytes();
         sizeBytes = bytes.remaining();
@@ -195,7 +195,7 @@ final class Exchange implements KafkaRequest {
     void finish() {
         memory.close();
         String code = outcome == Errors.NONE ? "OK" : outcome.name();
-        ports.observer().onRequest("kafka/" + key().name, code, System.nanoTime() - receivedNanos);
+        dependencies.observer().onRequest("kafka/" + key().name, code, System.nanoTime() - receivedNanos);
     }
 
     @Override
@@ -210,7 +210,7 @@ final class Exchange implements KafkaRequest {
 
     @Override
     public BrokerApi api() {
-        return ports.api();
+        return dependencies.api();
     }
 
     @Override

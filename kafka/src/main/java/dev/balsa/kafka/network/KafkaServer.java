@@ -2,7 +2,7 @@ package dev.balsa.kafka.network;
 
 import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.http.listener.ListenerExtension;
-import dev.balsa.broker.http.listener.ListenerPorts;
+import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.security.BrokerTls;
@@ -36,7 +36,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private static final long PRELOAD_DELAY_SECONDS = 5;
     private static final long CLOSE_TIMEOUT_MS = 2_000;
 
-    private final ListenerPorts ports;
+    private final ListenerDependencies dependencies;
     private final Supplier<ApiTable> loader;
     private final CompletableFuture<ApiTable> apis = new CompletableFuture<>();
     private final AtomicBoolean loading = new AtomicBoolean();
@@ -47,12 +47,12 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private volatile boolean closed;
 
     /** @param loader is called in the background, since loading the codec would delay the broker's start or an event loop */
-    public KafkaServer(ListenerPorts ports, Supplier<ApiTable> loader) throws IOException {
-        this.ports = ports;
+    public KafkaServer(ListenerDependencies dependencies, Supplier<ApiTable> loader) throws IOException {
+        this.dependencies = dependencies;
         this.loader = loader;
         ChannelFuture bound = new ServerBootstrap()
-                .group(ports.loops().group())
-                .channel(ports.loops().serverType())
+                .group(dependencies.loops().group())
+                .channel(dependencies.loops().serverType())
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.AUTO_READ, false)
                 .childOption(ChannelOption.TCP_NODELAY, true)
@@ -63,7 +63,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
                         accept(channel);
                     }
                 })
-                .bind(ports.address())
+                .bind(dependencies.address())
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
             throw new IOException(bound.cause().getMessage(), bound.cause());
@@ -90,7 +90,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private void accept(Channel channel) {
         channels.add(channel);
         var _ = channel.closeFuture().addListener(_ -> channels.remove(channel));
-        if (closed || channels.size() > ports.maxConnections() || !isAdvertised()) {
+        if (closed || channels.size() > dependencies.maxConnections() || !isAdvertised()) {
             var _ = channel.close();
             return;
         }
@@ -108,11 +108,11 @@ public final class KafkaServer implements ListenerExtension.Bound {
     }
 
     private void serve(Channel channel, ApiTable table) {
-        BrokerTls tls = ports.security().tls();
+        BrokerTls tls = dependencies.security().tls();
         if (tls != null) {
             channel.pipeline().addLast(tls.kafkaListenerContext().newHandler(PooledByteBufAllocator.DEFAULT));
         }
-        channel.pipeline().addLast(new Connection(channel, ports, table));
+        channel.pipeline().addLast(new Connection(channel, dependencies, table));
         channel.config()
                 .setAllocator(PooledByteBufAllocator.DEFAULT)
                 .setRecvByteBufAllocator(
@@ -122,8 +122,8 @@ public final class KafkaServer implements ListenerExtension.Bound {
 
     /** A broker that does not know its own registration would report an empty cluster. Clients try another broker. */
     private boolean isAdvertised() {
-        MetadataApi metadata = ports.api().metadata();
-        BrokerRegistration self = metadata.broker(ports.api().identity().brokerId());
+        MetadataApi metadata = dependencies.api().metadata();
+        BrokerRegistration self = metadata.broker(dependencies.api().identity().brokerId());
         if (self != null && metadata.featureLevel() < FeatureLevel.KAFKA && warnedOfLevel.compareAndSet(false, true)) {
             LOG.warn(
                     "Rejecting Kafka clients: they need feature level {}, but the cluster is at {}; upgrade every broker and run `balsa cluster features --upgrade`",

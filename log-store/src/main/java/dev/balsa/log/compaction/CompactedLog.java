@@ -5,7 +5,7 @@ import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.segment.CorruptRange;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ public final class CompactedLog {
 
     private final FileIo io;
     private final Path directory;
-    private final GroupId group;
+    private final RaftGroupId group;
     private final Map<CompactedFile, String> corruptFiles = new ConcurrentHashMap<>(0);
 
     private volatile PrefixManifest manifest = PrefixManifest.EMPTY;
@@ -44,14 +44,14 @@ public final class CompactedLog {
     private boolean isManifestCertain = true;
 
     /** Creates an empty prefix without touching the disk. */
-    public CompactedLog(FileIo io, Path directory, GroupId group) {
+    public CompactedLog(FileIo io, Path directory, RaftGroupId group) {
         this.io = io;
         this.directory = directory;
         this.group = group;
     }
 
     /** Opens an existing prefix. One without a readable manifest is empty, and its owner finds that records are missing. */
-    public static CompactedLog open(FileIo io, Path directory, GroupId group) throws IOException {
+    public static CompactedLog open(FileIo io, Path directory, RaftGroupId group) throws IOException {
         CompactedLog log = new CompactedLog(io, directory, group);
         if (io.exists(log.manifestPath())) {
             log.load();

@@ -2,7 +2,7 @@ package dev.balsa.log.compaction;
 
 import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.log.io.FileIo;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ public final class PrefixInspection {
     private final @Nullable String manifestProblem;
 
     /** @param logStartOffset according to the replica's control entries */
-    public PrefixInspection(FileIo io, Path directory, GroupId group, long logStartOffset) throws IOException {
+    public PrefixInspection(FileIo io, Path directory, RaftGroupId group, long logStartOffset) throws IOException {
         Path path = directory.resolve(PrefixManifest.NAME);
         PrefixManifest manifest = io.exists(path) ? PrefixManifest.read(io, path, group) : PrefixManifest.EMPTY;
         this.io = io;

@@ -4,7 +4,7 @@ import dev.balsa.log.io.FileIo;
 import dev.balsa.log.segment.ChecksumEnvelope;
 import dev.balsa.log.segment.CorruptMetadataException;
 import dev.balsa.log.segment.SmallFile;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -32,7 +32,7 @@ record PrefixManifest(CompactedPrefix current, CompactedPrefix incoming) {
                 .toList();
     }
 
-    ByteBuffer encode(GroupId group) {
+    ByteBuffer encode(RaftGroupId group) {
         ByteBuffer out = ChecksumEnvelope.allocate(Long.BYTES + current.encodedBytes() + incoming.encodedBytes());
         out.putLong(group.value());
         current.encode(out);
@@ -41,7 +41,7 @@ record PrefixManifest(CompactedPrefix current, CompactedPrefix incoming) {
     }
 
     /** Returns null if the file is corrupt or belongs to another group. */
-    static @Nullable PrefixManifest read(FileIo io, Path path, GroupId group) throws IOException {
+    static @Nullable PrefixManifest read(FileIo io, Path path, RaftGroupId group) throws IOException {
         try {
             ByteBuffer in = ChecksumEnvelope.open(SmallFile.read(io, path, MAX_BYTES), MAGIC, VERSION);
             return in.getLong() == group.value()

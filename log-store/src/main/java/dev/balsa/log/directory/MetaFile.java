@@ -3,7 +3,7 @@ package dev.balsa.log.directory;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.journal.DescriptorCodec;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
@@ -72,7 +72,7 @@ public final class MetaFile {
         }
         try {
             in.position(8).limit(size - 4);
-            return DescriptorCodec.readDescriptor(new GroupId(in.getLong()), in);
+            return DescriptorCodec.readDescriptor(new RaftGroupId(in.getLong()), in);
         } catch (IllegalArgumentException | BufferUnderflowException e) {
             return null;
         }

@@ -1,7 +1,7 @@
 package dev.balsa.log.directory;
 
 import dev.balsa.log.io.FileIo;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -54,7 +54,7 @@ public record StoreLayout(Path root) {
         return root.resolve("dropped");
     }
 
-    Path droppedGroup(GroupId group) {
+    Path droppedGroup(RaftGroupId group) {
         return dropped().resolve(Long.toString(group.value()));
     }
 
@@ -121,7 +121,7 @@ public record StoreLayout(Path root) {
     }
 
     /** Durably moves a dropped group's directory aside, then deletes it. */
-    public void removeDirectory(FileIo io, Path directory, GroupId group) throws IOException {
+    public void removeDirectory(FileIo io, Path directory, RaftGroupId group) throws IOException {
         Path trash = droppedGroup(group);
         io.createDirectories(dropped());
         if (io.exists(directory)) {

@@ -1,6 +1,6 @@
 package dev.balsa.log.journal;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.membership.Configuration;
@@ -40,7 +40,7 @@ public final class DescriptorCodec {
     }
 
     /** @throws IllegalArgumentException or {@link java.nio.BufferUnderflowException} if the bytes are not a descriptor */
-    public static GroupDescriptor readDescriptor(GroupId group, ByteBuffer in) {
+    public static GroupDescriptor readDescriptor(RaftGroupId group, ByteBuffer in) {
         byte[] topic = readBytes(in, MAX_TOPIC_BYTES);
         UUID topicId = readUuid(in);
         int partition = in.getInt();

@@ -3,7 +3,7 @@ package dev.balsa.log.journal;
 import dev.balsa.log.segment.EntryRefs;
 import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPosition;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.runtime.GroupDescriptor;
@@ -12,36 +12,36 @@ import java.util.List;
 /** A record in a journal frame, about one group or the journal itself. Replayed in write order. */
 public sealed interface JournalRecord {
     /** The affected group; the metadata group for journal-wide records. */
-    GroupId group();
+    RaftGroupId group();
 
     /** Term and vote. Replay keeps the highest term and its vote. */
-    record HardStateSet(GroupId group, HardState state) implements JournalRecord {}
+    record HardStateSet(RaftGroupId group, HardState state) implements JournalRecord {}
 
     /** Contiguous entries; may repeat existing entries unchanged. */
-    record Entries(GroupId group, List<Entry> entries) implements JournalRecord {
+    record Entries(RaftGroupId group, List<Entry> entries) implements JournalRecord {
         public Entries {
             entries = List.copyOf(entries);
         }
     }
 
     /** References to entries that were written directly to a segment and fsynced before this record. */
-    record DirectEntries(GroupId group, EntryRefs refs) implements JournalRecord {}
+    record DirectEntries(RaftGroupId group, EntryRefs refs) implements JournalRecord {}
 
     /** Discards the entries from {@code fromIndex} on. */
-    record Truncated(GroupId group, long fromIndex) implements JournalRecord {}
+    record Truncated(RaftGroupId group, long fromIndex) implements JournalRecord {}
 
     /** Marks entries up to {@code commitIndex}, in the log as of this record, as committed. */
-    record CommitHint(GroupId group, long commitIndex) implements JournalRecord {}
+    record CommitHint(RaftGroupId group, long commitIndex) implements JournalRecord {}
 
     record GroupCreated(GroupDescriptor descriptor) implements JournalRecord {
         @Override
-        public GroupId group() {
+        public RaftGroupId group() {
             return descriptor.group();
         }
     }
 
     /** Deletes the group's replica from this store. */
-    record GroupDropped(GroupId group) implements JournalRecord {}
+    record GroupDropped(RaftGroupId group) implements JournalRecord {}
 
     /**
      * The full state of a group as of this frame. Supersedes its records in frames before {@code sinceLsn}.
@@ -53,7 +53,7 @@ public sealed interface JournalRecord {
             GroupDescriptor descriptor, HardState hardState, SegmentPosition position, long sinceLsn, long commitHint)
             implements JournalRecord {
         @Override
-        public GroupId group() {
+        public RaftGroupId group() {
             return descriptor.group();
         }
     }
@@ -64,7 +64,7 @@ public sealed interface JournalRecord {
      */
     record LogReset(GroupDescriptor descriptor, HardState hardState, LogPrefix prefix) implements JournalRecord {
         @Override
-        public GroupId group() {
+        public RaftGroupId group() {
             return descriptor.group();
         }
     }
@@ -76,8 +76,8 @@ public sealed interface JournalRecord {
      */
     record Checkpoint(long liveLsn, int groupCount) implements JournalRecord {
         @Override
-        public GroupId group() {
-            return GroupId.METADATA;
+        public RaftGroupId group() {
+            return RaftGroupId.METADATA;
         }
     }
 

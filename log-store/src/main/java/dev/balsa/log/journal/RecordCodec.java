@@ -16,7 +16,7 @@ import dev.balsa.log.journal.JournalRecord.Truncated;
 import dev.balsa.log.segment.EntryRefs;
 import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPosition;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.HardState;
 import java.io.IOException;
@@ -81,7 +81,7 @@ final class RecordCodec {
 
     static byte[] encodeGroups(long[] own, long[] previous) {
         ByteBuffer out = ByteBuffer.allocate(groupsSize(own.length, previous.length));
-        header(out, out.capacity(), GROUPS, GroupId.METADATA);
+        header(out, out.capacity(), GROUPS, RaftGroupId.METADATA);
         out.putInt(own.length).putInt(previous.length);
         for (long group : own) {
             out.putLong(group);
@@ -176,7 +176,7 @@ final class RecordCodec {
         };
     }
 
-    private static void header(ByteBuffer out, int size, int type, GroupId group) {
+    private static void header(ByteBuffer out, int size, int type, RaftGroupId group) {
         out.putInt(size).putInt(type << 24).putLong(group.value());
     }
 
@@ -233,7 +233,7 @@ final class RecordCodec {
         return prefix;
     }
 
-    private static LogReset readReset(GroupId group, ByteBuffer in) {
+    private static LogReset readReset(RaftGroupId group, ByteBuffer in) {
         LogPrefix prefix = readPrefix(in);
         HardState hardState = DescriptorCodec.readHardState(in);
         return new LogReset(DescriptorCodec.readDescriptor(group, in), hardState, prefix);
@@ -290,7 +290,7 @@ final class RecordCodec {
 
     private static JournalRecord decodeRecord(int type, ByteBuffer bytes) throws CorruptEntryException {
         try {
-            GroupId group = new GroupId(bytes.getLong(8));
+            RaftGroupId group = new RaftGroupId(bytes.getLong(8));
             ByteBuffer in = bytes.position(HEADER_BYTES);
             return switch (type) {
                 case HARD_STATE -> new HardStateSet(group, DescriptorCodec.readHardState(in));
@@ -322,7 +322,7 @@ final class RecordCodec {
         return entries;
     }
 
-    private static GroupState readState(GroupId group, ByteBuffer in) {
+    private static GroupState readState(RaftGroupId group, ByteBuffer in) {
         long sinceLsn = in.getLong();
         long commitHint = in.getLong();
         long segmentBaseOffset = in.getLong();

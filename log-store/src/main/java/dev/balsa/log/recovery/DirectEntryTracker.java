@@ -3,7 +3,7 @@ package dev.balsa.log.recovery;
 import dev.balsa.log.journal.JournalRecord;
 import dev.balsa.log.segment.EntryRefs;
 import dev.balsa.log.segment.SegmentPosition;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,7 @@ public final class DirectEntryTracker {
     /** @param ref refers to a single entry */
     private record TrackedRef(long lsn, EntryRefs ref) {}
 
-    private final Map<GroupId, NavigableMap<Long, TrackedRef>> byGroup = new HashMap<>();
+    private final Map<RaftGroupId, NavigableMap<Long, TrackedRef>> byGroup = new HashMap<>();
 
     public void apply(long lsn, JournalRecord record) {
         switch (record) {
@@ -40,7 +40,7 @@ public final class DirectEntryTracker {
         }
     }
 
-    private NavigableMap<Long, TrackedRef> refsOf(GroupId group) {
+    private NavigableMap<Long, TrackedRef> refsOf(RaftGroupId group) {
         return byGroup.computeIfAbsent(group, any -> new TreeMap<>());
     }
 
@@ -50,7 +50,7 @@ public final class DirectEntryTracker {
      * @param position the checkpointed end of the segments
      * @param sinceLsn earlier frames are ignored
      */
-    public List<EntryRefs> after(GroupId group, SegmentPosition position, long sinceLsn) {
+    public List<EntryRefs> after(RaftGroupId group, SegmentPosition position, long sinceLsn) {
         return refsOf(group).tailMap(position.lastIndex(), false).values().stream()
                 .filter(tracked -> tracked.lsn() >= sinceLsn)
                 .map(TrackedRef::ref)

@@ -12,7 +12,7 @@ import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPool;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.log.segment.SegmentedLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
@@ -45,20 +45,20 @@ final class StoreRecovery {
     private final ParallelIo cpuThreads;
     private final ParallelIo ioThreads;
 
-    private final Map<GroupId, JournalRecord.GroupState> alive = new TreeMap<>();
+    private final Map<RaftGroupId, JournalRecord.GroupState> alive = new TreeMap<>();
     /** Groups whose latest catalog record is a log reset. */
-    private final Map<GroupId, LogPrefix> resets = new TreeMap<>();
+    private final Map<RaftGroupId, LogPrefix> resets = new TreeMap<>();
 
     /** Groups whose latest catalog record is a drop, with its LSN. */
-    private final Map<GroupId, Long> dropped = new TreeMap<>();
+    private final Map<RaftGroupId, Long> dropped = new TreeMap<>();
 
-    private final Map<GroupId, GroupReplay> replays = new TreeMap<>();
+    private final Map<RaftGroupId, GroupReplay> replays = new TreeMap<>();
     private final Set<GroupReplay> replayedInChunk = new LinkedHashSet<>();
     private final List<Path> orphans = new ArrayList<>();
     /** Groups with direct-to-segment entries. */
-    private final Set<GroupId> withDirectEntries = new TreeSet<>();
+    private final Set<RaftGroupId> withDirectEntries = new TreeSet<>();
     /** Groups whose directory has a valid meta file. */
-    private final Set<GroupId> withMetaFile = new TreeSet<>();
+    private final Set<RaftGroupId> withMetaFile = new TreeSet<>();
 
     /**
      * @param memoryBytes journal bytes to replay before committed entries move to segments
@@ -178,14 +178,14 @@ final class StoreRecovery {
         for (JournalCorruption corruption : journal.corruption()) {
             List<Long> groups = corruption.groups();
             if (groups == null
-                    || !groups.stream().allMatch(group -> isSuperseded(new GroupId(group), corruption.lastLsn()))) {
+                    || !groups.stream().allMatch(group -> isSuperseded(new RaftGroupId(group), corruption.lastLsn()))) {
                 throw journal.corruptionError();
             }
         }
     }
 
     /** Whether all of the group's records up to this LSN are superseded. */
-    private boolean isSuperseded(GroupId group, long lsn) {
+    private boolean isSuperseded(RaftGroupId group, long lsn) {
         JournalRecord.GroupState state = alive.get(group);
         return dropped.getOrDefault(group, 0L) > lsn || (state != null && state.sinceLsn() > lsn);
     }

@@ -9,7 +9,7 @@ import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPool;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.log.segment.SegmentedLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
@@ -32,8 +32,8 @@ public final class ReplicaRegistry {
     private final SegmentPool pool;
     private final LongAdder tailBytes;
     private final ReplicaLog.Host host;
-    private final Map<GroupId, ReplicaLog> groups = new ConcurrentSkipListMap<>();
-    private final Map<GroupId, ReplicaLog> droppedGroups = new ConcurrentSkipListMap<>();
+    private final Map<RaftGroupId, ReplicaLog> groups = new ConcurrentSkipListMap<>();
+    private final Map<RaftGroupId, ReplicaLog> droppedGroups = new ConcurrentSkipListMap<>();
 
     private final Map<DirectoryName, ReplicaLog> owners = new ConcurrentHashMap<>();
     private final TopicSizes sizes = new TopicSizes();
@@ -54,7 +54,7 @@ public final class ReplicaRegistry {
         this.host = host;
     }
 
-    public @Nullable ReplicaLog get(GroupId group) {
+    public @Nullable ReplicaLog get(RaftGroupId group) {
         return groups.get(group);
     }
 
@@ -156,7 +156,7 @@ public final class ReplicaRegistry {
 
     /** Deletes the files of a dropped group, whose drop record must be durable. */
     public void delete(ReplicaLog group) throws IOException {
-        GroupId id = group.descriptor().group();
+        RaftGroupId id = group.descriptor().group();
         group.segments().close();
         group.compacted().close();
         group.tail().clear();

@@ -1,7 +1,7 @@
 package dev.balsa.log.scrub;
 
 import dev.balsa.log.replica.ReplicaLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -44,7 +44,7 @@ public final class Scrubber {
 
     private final AtomicLong readBytes = new AtomicLong();
     private final AtomicLong passes = new AtomicLong();
-    private final Map<GroupId, ReplicaLog> corrupt = new ConcurrentSkipListMap<>();
+    private final Map<RaftGroupId, ReplicaLog> corrupt = new ConcurrentSkipListMap<>();
     private Iterator<ReplicaLog> unchecked = Collections.emptyIterator();
     private long nextNanos;
     private boolean passStarted;

@@ -1,7 +1,7 @@
 package dev.balsa.log.segment;
 
 import dev.balsa.log.io.FileIo;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param startBaseOffset base offset of the oldest segment, possibly the active one; older files are pending deletion
  */
-record Manifest(GroupId group, long startBaseOffset, List<SegmentSummary> closed) {
+record Manifest(RaftGroupId group, long startBaseOffset, List<SegmentSummary> closed) {
     private static final long MAGIC = ChecksumEnvelope.magic("BALSAMAN");
     private static final int VERSION = 2;
     private static final int MAX_BYTES = 256 << 20;
@@ -39,7 +39,7 @@ record Manifest(GroupId group, long startBaseOffset, List<SegmentSummary> closed
             if (in.remaining() < FIXED_BODY_BYTES) {
                 throw new CorruptMetadataException("truncated manifest");
             }
-            GroupId group = new GroupId(in.getLong());
+            RaftGroupId group = new RaftGroupId(in.getLong());
             long startBaseOffset = in.getLong();
             int count = in.getInt();
             List<SegmentSummary> closed = new ArrayList<>();

@@ -1,6 +1,6 @@
 package dev.balsa.log.segment;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.membership.Configuration;
 import java.nio.ByteBuffer;
@@ -21,7 +21,7 @@ import java.nio.ByteBuffer;
  * 80 configuration            {@link Configuration#encode}; absent if configurationIndex is 0
  * </pre>
  */
-record SegmentHeader(GroupId group, LogPrefix prefix) {
+record SegmentHeader(RaftGroupId group, LogPrefix prefix) {
     /** Bounds a reader's allocation; enough for over 3,000 replicas. */
     static final int MAX_BYTES = 64 << 10;
 
@@ -65,7 +65,7 @@ record SegmentHeader(GroupId group, LogPrefix prefix) {
         }
         try {
             int previousTerm = in.getInt();
-            GroupId group = new GroupId(in.getLong());
+            RaftGroupId group = new RaftGroupId(in.getLong());
             long baseIndex = in.getLong();
             long baseOffset = in.getLong();
             long configurationIndex = in.getLong();

@@ -2,7 +2,7 @@ package dev.balsa.log.segment;
 
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,7 +20,7 @@ public final class SegmentInspection implements AutoCloseable {
 
     private final SegmentPool pool;
     private final SegmentDirectory directory;
-    private final GroupId group;
+    private final RaftGroupId group;
     private final SegmentPosition checkpoint;
     private final List<EntryRefs> directEntries;
 
@@ -29,7 +29,7 @@ public final class SegmentInspection implements AutoCloseable {
      * @param directEntries one reference per direct-to-segment entry after it
      */
     public SegmentInspection(
-            FileIo io, Path path, GroupId group, SegmentPosition checkpoint, List<EntryRefs> directEntries) {
+            FileIo io, Path path, RaftGroupId group, SegmentPosition checkpoint, List<EntryRefs> directEntries) {
         this.pool = new SegmentPool(io, SegmentSettings.DEFAULT);
         this.directory = new SegmentDirectory(pool, path);
         this.group = group;

@@ -4,7 +4,7 @@ import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.io.FileHandle;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class SegmentLoader {
     private final SegmentDirectory directory;
-    private final GroupId group;
+    private final RaftGroupId group;
     private final SegmentPosition checkpoint;
     private final List<CorruptRange> corruption = new ArrayList<>();
     private boolean directoryChanged;
     private boolean manifestStale;
 
-    SegmentLoader(SegmentDirectory directory, GroupId group, SegmentPosition checkpoint) {
+    SegmentLoader(SegmentDirectory directory, RaftGroupId group, SegmentPosition checkpoint) {
         this.directory = directory;
         this.group = group;
         this.checkpoint = checkpoint;
@@ -371,7 +371,7 @@ final class SegmentLoader {
         }
     }
 
-    private void requireGroup(GroupId found, Path path) throws IOException {
+    private void requireGroup(RaftGroupId found, Path path) throws IOException {
         if (!found.equals(group)) {
             throw new IOException(path + " belongs to group " + found + ", not " + group
                     + ": it was moved here from another partition's directory; move it back");

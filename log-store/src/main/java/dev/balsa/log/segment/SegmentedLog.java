@@ -4,7 +4,7 @@ import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.SyncFailedException;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentedLog implements AutoCloseable {
     private final SegmentDirectory directory;
-    private final GroupId group;
+    private final RaftGroupId group;
     private final SegmentReader reader;
     private final SegmentScrub scrub;
     private final CorruptRanges corruption;
@@ -40,7 +40,7 @@ public final class SegmentedLog implements AutoCloseable {
 
     private volatile LogView view;
 
-    private SegmentedLog(SegmentDirectory directory, GroupId group, SegmentLoader.Result opened, SegmentPosition end) {
+    private SegmentedLog(SegmentDirectory directory, RaftGroupId group, SegmentLoader.Result opened, SegmentPosition end) {
         this.directory = directory;
         this.group = group;
         this.reader = new SegmentReader(directory);
@@ -60,7 +60,7 @@ public final class SegmentedLog implements AutoCloseable {
      *     exist before the first append
      * @throws IOException if the files are unreadable or belong to another group
      */
-    public static SegmentedLog open(SegmentPool pool, GroupId group, Path directory, SegmentPosition checkpoint)
+    public static SegmentedLog open(SegmentPool pool, RaftGroupId group, Path directory, SegmentPosition checkpoint)
             throws IOException {
         SegmentedLog log = openToReplay(pool, group, directory, checkpoint);
         log.endReplay();
@@ -70,7 +70,7 @@ public final class SegmentedLog implements AutoCloseable {
     /**
      * Like {@link #open}, but keeps data beyond the checkpoint until {@link #endReplay}, for the replay to overwrite.
      */
-    public static SegmentedLog openToReplay(SegmentPool pool, GroupId group, Path directory, SegmentPosition checkpoint)
+    public static SegmentedLog openToReplay(SegmentPool pool, RaftGroupId group, Path directory, SegmentPosition checkpoint)
             throws IOException {
         SegmentDirectory files = new SegmentDirectory(pool, directory);
         SegmentLoader.Result opened = new SegmentLoader(files, group, checkpoint).run();
@@ -81,7 +81,7 @@ public final class SegmentedLog implements AutoCloseable {
      * Deletes all segments in an existing directory and starts an empty log after the prefix. The reset record must
      * already be durable, so that recovery repeats an interrupted reset.
      */
-    public static SegmentedLog resetTo(SegmentPool pool, GroupId group, Path directory, LogPrefix prefix)
+    public static SegmentedLog resetTo(SegmentPool pool, RaftGroupId group, Path directory, LogPrefix prefix)
             throws IOException {
         SegmentDirectory files = new SegmentDirectory(pool, directory);
         new SegmentLoader(files, group, SegmentPosition.EMPTY).run();

@@ -4,7 +4,7 @@ import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCut;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.ParallelIo;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.HardState;
 import java.io.IOException;
@@ -94,7 +94,7 @@ final class JournalCrashImages {
 
     static List<JournalRecord> records(long index, RandomGenerator random) {
         List<JournalRecord> records = new ArrayList<>();
-        GroupId group = new GroupId(random.nextInt(5));
+        RaftGroupId group = new RaftGroupId(random.nextInt(5));
         records.add(new JournalRecord.HardStateSet(group, new HardState((int) index, null)));
         List<Entry> entries = new ArrayList<>();
         for (int i = 0; i < random.nextInt(1, 4); i++) {

@@ -9,7 +9,7 @@ import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.FileHandle;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 
 /** Base class for corruption tests: a log of several segments and the entries written to it. */
 abstract class CorruptibleLogFixture {
-    static final GroupId GROUP = new GroupId(7);
+    static final RaftGroupId GROUP = new RaftGroupId(7);
     static final Path DIRECTORY = Path.of("/data/logs-0");
     static final SegmentSettings SETTINGS = new SegmentSettings(2_500, 300, 4, 1 << 20, 500);
     static final int COUNT = 150;

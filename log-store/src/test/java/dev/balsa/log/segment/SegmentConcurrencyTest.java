@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.NioFileIo;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Reads concurrently while the writer appends, rolls and fsyncs, on a real disk with fewer open files than segments.
  */
 class SegmentConcurrencyTest {
-    private static final GroupId GROUP = new GroupId(9);
+    private static final RaftGroupId GROUP = new RaftGroupId(9);
     private static final int COUNT = 4_000;
 
     @TempDir

@@ -3,7 +3,7 @@ package dev.balsa.log.segment;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryKind;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -25,7 +25,7 @@ class SegmentSummaryTest {
     }
 
     private static SegmentSummary endingWith(int kind) {
-        SegmentHeader header = new SegmentHeader(new GroupId(7), LogPrefix.EMPTY);
+        SegmentHeader header = new SegmentHeader(new RaftGroupId(7), LogPrefix.EMPTY);
         return new SegmentSummary(
                 header, 1, 1, kind, 0, 200, 0, -1, 5, 5, new ControlState(0, 0), List.of(), List.of());
     }

@@ -10,7 +10,7 @@ import dev.balsa.log.crash.PowerCut;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * checkpoint must hold exactly the entries up to it, in files byte-identical to those of a fault-free run.
  */
 class SegmentedLogModelTest {
-    private static final GroupId GROUP = new GroupId(3);
+    private static final RaftGroupId GROUP = new RaftGroupId(3);
     private static final Path DIRECTORY = Path.of("/data/logs-0");
     private static final int STEPS = 60;
 

@@ -10,7 +10,7 @@ import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.entry.TestEntries;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class SegmentedLogTest {
-    private static final GroupId GROUP = new GroupId(7);
+    private static final RaftGroupId GROUP = new RaftGroupId(7);
     private static final Path DIRECTORY = Path.of("/data/logs-0");
     private static final SegmentSettings SETTINGS = new SegmentSettings(2_000, 300, 2, 1 << 20, 8 << 20);
 
@@ -365,7 +365,7 @@ class SegmentedLogTest {
         log.force();
         SegmentPosition end = log.end();
         IOException rejected =
-                assertThrows(IOException.class, () -> SegmentedLog.open(pool, new GroupId(8), DIRECTORY, end));
+                assertThrows(IOException.class, () -> SegmentedLog.open(pool, new RaftGroupId(8), DIRECTORY, end));
         assertTrue(rejected.getMessage().contains("belongs to group g7, not g8"), rejected.getMessage());
     }
 

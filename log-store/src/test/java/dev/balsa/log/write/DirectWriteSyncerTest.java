@@ -13,7 +13,7 @@ import dev.balsa.log.segment.SegmentPool;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.log.segment.SegmentedLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ class DirectWriteSyncerTest {
         for (int group = 1; group <= 2; group++) {
             Path directory = Path.of("/data/logs-" + group);
             disk.createDirectories(directory);
-            SegmentedLog log = SegmentedLog.open(pool, new GroupId(group), directory, SegmentPosition.EMPTY);
+            SegmentedLog log = SegmentedLog.open(pool, new RaftGroupId(group), directory, SegmentPosition.EMPTY);
             log.append(List.of(TestEntries.data(1, 1, 0, 1, 5, 10, new SplittableRandom(group))));
             writers.add(Objects.requireNonNull(log.openDirectWriter()));
         }

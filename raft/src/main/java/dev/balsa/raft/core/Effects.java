@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The output of {@link RaftCore#step}, comparable to etcd's {@code Ready}. A reusable buffer owned by the caller:
- * several steps of one core (a turn) may fill it, and their writes merge into one {@link Persist}. The caller must
+ * several steps of one core (an iteration) may fill it, and their writes merge into one {@link Persist}. The caller must
  * submit the write first, then send the messages, then deliver the results.
  */
 public final class Effects {
@@ -110,7 +110,7 @@ public final class Effects {
         results.add(result);
     }
 
-    /** Opens the turn's write if it is not open yet and returns its sequence number. */
+    /** Opens the iteration's write if it is not open yet and returns its sequence number. */
     long openPersist(LongSupplier nextSeq) {
         if (persistSeq == 0) {
             persistSeq = nextSeq.getAsLong();
@@ -123,7 +123,7 @@ public final class Effects {
         hardState = state;
     }
 
-    /** Resets the log to a snapshot, discarding this turn's earlier appends and truncations. */
+    /** Resets the log to a snapshot, discarding this iteration's earlier appends and truncations. */
     void persistSnapshot(SnapshotMetadata metadata) {
         requireOpen();
         snapshot = metadata;
@@ -131,11 +131,11 @@ public final class Effects {
         entries.clear();
     }
 
-    /** Truncates the log, including entries of this turn that have not been submitted to storage. */
+    /** Truncates the log, including entries of this iteration that have not been submitted to storage. */
     void persistTruncation(long fromIndex) {
         requireOpen();
-        // The log in storage ends just before this turn's first entry, so truncating at or after that entry does not
-        // affect it. After a snapshot install in this turn, storage has no entries.
+        // The log in storage ends just before this iteration's first entry, so truncating at or after that entry does not
+        // affect it. After a snapshot install in this iteration, storage has no entries.
         boolean reachesStorage =
                 snapshot == null && (entries.isEmpty() || entries.getFirst().index() > fromIndex);
         while (!entries.isEmpty() && entries.getLast().index() >= fromIndex) {
@@ -181,7 +181,7 @@ public final class Effects {
 
     // ---- read by the host ---------------------------------------------------------------------------------------
 
-    /** The turn's write, null if nothing has to be written. */
+    /** The iteration's write, null if nothing has to be written. */
     public @Nullable Persist persist() {
         return persistSeq == 0
                 ? null
@@ -221,7 +221,7 @@ public final class Effects {
         return commitAdvanced;
     }
 
-    /** The reason the core halted in this turn, or null. */
+    /** The reason the core halted in this iteration, or null. */
     public @Nullable String haltReason() {
         return haltReason;
     }

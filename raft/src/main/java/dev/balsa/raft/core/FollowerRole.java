@@ -24,7 +24,7 @@ final class FollowerRole implements RoleState {
     /** Whether the leader's last message was a sign of an active group, whose election is not paced. */
     private boolean isActive;
 
-    private boolean isAwaitingTurn;
+    private boolean isAwaitingPermit;
 
     /** Lowest by default, so that repeated campaigns cannot starve the first ones of other groups. */
     private Priority priority = Priority.RETRY;
@@ -57,10 +57,10 @@ final class FollowerRole implements RoleState {
         return role;
     }
 
-    /** The role of a replica that is queued for a turn to campaign. */
-    static FollowerRole awaitingTurn(GroupState state) {
+    /** The role of a replica that is queued for a permit to campaign. */
+    static FollowerRole awaitingPermit(GroupState state) {
         FollowerRole role = new FollowerRole(state);
-        role.isAwaitingTurn = true;
+        role.isAwaitingPermit = true;
         return role;
     }
 
@@ -75,37 +75,37 @@ final class FollowerRole implements RoleState {
             return this;
         }
         if (state.tick() >= deadlineTick) {
-            isAwaitingTurn = !tryBeginTurn();
-            return isAwaitingTurn ? this : Campaign.beginIfAllowed(state, out);
+            isAwaitingPermit = !tryAcquirePermit();
+            return isAwaitingPermit ? this : Campaign.beginIfAllowed(state, out);
         }
         maybeSendHello(out);
         return this;
     }
 
     private boolean isAsleep() {
-        return isAwaitingTurn || state.liveness.isInSession();
+        return isAwaitingPermit || state.liveness.isInSession();
     }
 
     /** New groups are not paced: their creation is, and a delay would let other replicas overtake the preferred one. */
-    private boolean tryBeginTurn() {
+    private boolean tryAcquirePermit() {
         if (state.term() == 0 || !state.mayCampaign()) {
             return true;
         }
         if (isActive) {
-            state.liveness.beginTurn();
+            state.liveness.acquirePermit();
             return true;
         }
-        return state.liveness.tryBeginTurn(priority);
+        return state.liveness.tryAcquirePermit(priority);
     }
 
-    RoleState onTurn(Effects out) {
-        if (isAwaitingTurn) {
+    RoleState onPermit(Effects out) {
+        if (isAwaitingPermit) {
             return Campaign.beginIfAllowed(state, out);
         }
         if (state.liveness.isInSession() && state.liveness.isLapsed()) {
             onSessionLapsed(out);
         } else {
-            state.liveness.endTurn();
+            state.liveness.releasePermit();
         }
         return this;
     }
@@ -130,7 +130,7 @@ final class FollowerRole implements RoleState {
 
     private void resetDeadline() {
         deadlineTick = state.tick() + timeoutTicks;
-        isAwaitingTurn = false;
+        isAwaitingPermit = false;
     }
 
     /** An observer needs every tick, to schedule its hello messages. */
@@ -217,7 +217,7 @@ final class FollowerRole implements RoleState {
         state.onLeaderContact(from);
         resetDeadline();
         isActive = true;
-        state.liveness.endTurn();
+        state.liveness.releasePermit();
         return true;
     }
 

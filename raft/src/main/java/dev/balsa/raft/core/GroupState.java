@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Replica state shared by all roles. Every change to the term, vote or log goes through this class, which adds it to
- * the turn's write.
+ * the iteration's write.
  */
 final class GroupState {
     final RaftSettings settings;
@@ -335,7 +335,7 @@ final class GroupState {
         configurations.startAfter(index, snapshot.configuration(), snapshot.configurationIndex());
     }
 
-    /** Opens the turn's write; once durable it covers the log as it is now. */
+    /** Opens the iteration's write; once durable it covers the log as it is now. */
     long openPersist(Effects out) {
         long seq = out.openPersist(durability::nextSeq);
         durability.trackWrite(seq, log.lastIndex(), tick);

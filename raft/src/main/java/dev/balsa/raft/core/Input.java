@@ -77,8 +77,8 @@ public sealed interface Input {
     /** The connection to the peer was refused or reset, so the peer is probably down rather than slow. */
     record ConnectionRefused(ReplicaId peer) implements Input {}
 
-    /** The replica's turn has begun, to campaign or to act on a change of its liveness sessions. */
-    record Turn() implements Input {}
+    /** The replica has been granted a permit to campaign or to act on a change of its liveness sessions. */
+    record Permit() implements Input {}
 
     /** A client waits for records on this leader. Needed only if {@link RaftCore#needsClientNotice}. */
     record ClientWaiting() implements Input {}

@@ -102,7 +102,7 @@ final class LeaderQuiescence {
         if (hasMajority() && isIdle()) {
             out.mark("leader-quiesced");
             isQuiescent = true;
-            liveness.endTurn();
+            liveness.releasePermit();
         }
     }
 

@@ -27,8 +27,8 @@ final class LeaderRole implements RoleState {
     private final long beginTick;
     private long nextHeartbeatTick;
 
-    /** The round with which the leader woke for its current turn, or 0. */
-    private long turnRound;
+    /** The round with which the leader woke for its current permit, or 0. */
+    private long permitRound;
 
     private LeaderRole(GroupState state, long campaignTick) {
         this.state = state;
@@ -226,19 +226,19 @@ final class LeaderRole implements RoleState {
         }
     }
 
-    void onTurn(Effects out) {
+    void onPermit(Effects out) {
         if (quiescence.mustWake()) {
             wake(out);
-            turnRound = rounds.latest();
+            permitRound = rounds.latest();
         } else {
-            state.liveness.endTurn();
+            state.liveness.releasePermit();
         }
     }
 
-    private void maybeEndTurn() {
-        if (turnRound > 0 && peers.members().stream().allMatch(peer -> peer.ackedRound() >= turnRound)) {
-            turnRound = 0;
-            state.liveness.endTurn();
+    private void maybeReleasePermit() {
+        if (permitRound > 0 && peers.members().stream().allMatch(peer -> peer.ackedRound() >= permitRound)) {
+            permitRound = 0;
+            state.liveness.releasePermit();
         }
     }
 
@@ -344,7 +344,7 @@ final class LeaderRole implements RoleState {
             replicator.onDiskState(peer, response.disk(), out);
         }
         peer.onHeartbeatAck(response.round());
-        maybeEndTurn();
+        maybeReleasePermit();
         advanceReads(out);
         // ReadIndex rounds run back to back, so only periodic rounds are used to detect a lost probe or a restarted
         // peer.
@@ -574,7 +574,7 @@ final class LeaderRole implements RoleState {
         }
         log.onCommit(before, index);
         state.advanceCommit(index, out);
-        state.liveness.endTurn();
+        state.liveness.releasePermit();
         advanceReads(out);
     }
 

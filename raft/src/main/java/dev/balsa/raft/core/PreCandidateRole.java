@@ -67,10 +67,10 @@ final class PreCandidateRole implements RoleState {
     @Override
     public RoleState tick(Effects out) {
         if (state.tick() >= deadlineTick) {
-            state.liveness.endTurn();
-            return state.liveness.tryBeginTurn(Priority.RETRY)
+            state.liveness.releasePermit();
+            return state.liveness.tryAcquirePermit(Priority.RETRY)
                     ? Campaign.beginIfAllowed(state, out)
-                    : FollowerRole.awaitingTurn(state);
+                    : FollowerRole.awaitingPermit(state);
         }
         if (state.tick() >= nextRetryTick) {
             sendPreVotes(out);
@@ -139,7 +139,7 @@ final class PreCandidateRole implements RoleState {
         }
         if (votes.isLost()) {
             out.mark("pre-vote-lost");
-            state.liveness.endTurn();
+            state.liveness.releasePermit();
             return new FollowerRole(state);
         }
         return this;

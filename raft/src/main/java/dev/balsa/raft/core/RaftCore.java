@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft state machine of one replica. Applies the term rules common to all roles and dispatches each input to the
- * current role. Not thread-safe. The caller executes the resulting {@link Effects} between turns.
+ * current role. Not thread-safe. The caller executes the resulting {@link Effects} between iterations.
  */
 public final class RaftCore {
     /** The {@link #dueTick} of a replica that has no timer running. */
@@ -65,8 +65,8 @@ public final class RaftCore {
         try {
             role = dispatch(input, out);
         } catch (InvariantViolation violation) {
-            // This turn's effects may depend on the invalid state. Dropping them is equivalent to crashing before the
-            // turn.
+            // This iteration's effects may depend on the invalid state. Dropping them is equivalent to crashing before the
+            // iteration.
             out.clear();
             role = halt(violation.getMessage(), out);
         }
@@ -171,7 +171,7 @@ public final class RaftCore {
                 onConnectionRefused(refused.peer(), out);
                 yield role;
             }
-            case Input.Turn _ -> onTurn(out);
+            case Input.Permit _ -> onPermit(out);
             case Input.ClientWaiting _ -> {
                 if (role instanceof LeaderRole leaderRole) {
                     leaderRole.onClientWaiting(out);
@@ -184,11 +184,11 @@ public final class RaftCore {
         };
     }
 
-    private RoleState onTurn(Effects out) {
+    private RoleState onPermit(Effects out) {
         if (role instanceof LeaderRole leaderRole) {
-            leaderRole.onTurn(out);
+            leaderRole.onPermit(out);
         }
-        return role instanceof FollowerRole followerRole ? followerRole.onTurn(out) : role;
+        return role instanceof FollowerRole followerRole ? followerRole.onPermit(out) : role;
     }
 
     /** A quiescent follower sends no heartbeat responses, which would carry the change. Congestion passes by itself. */
@@ -201,7 +201,7 @@ public final class RaftCore {
     }
 
     private boolean mayForce(EntryId expectedLast, int term) {
-        // A quiescent follower may still wait for its turn to give up on the leader.
+        // A quiescent follower may still wait for a permit to give up on the leader.
         boolean isLeaderGone = state.liveness.isInSession() && state.liveness.isLapsed();
         return (state.leader() == null || isLeaderGone)
                 && term > state.term()

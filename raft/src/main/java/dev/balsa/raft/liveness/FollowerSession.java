@@ -33,7 +33,7 @@ final class FollowerSession {
         this.lapseTicks = lapseTicks;
     }
 
-    /** Also resumes a lapsed session, for the members that have not had their turn to leave it. */
+    /** Also resumes a lapsed session, for the members that have had no permit to leave it. */
     void onLeaderContact() {
         heardTick = liveness.tick();
         isLapsed = false;
@@ -68,7 +68,7 @@ final class FollowerSession {
     private void lapse() {
         if (!isLapsed) {
             isLapsed = true;
-            members.forEach(GroupLiveness::requestTurn);
+            members.forEach(GroupLiveness::requestPermit);
         }
     }
 

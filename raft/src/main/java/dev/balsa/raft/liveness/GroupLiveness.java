@@ -1,6 +1,6 @@
 package dev.balsa.raft.liveness;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,10 +52,10 @@ public final class GroupLiveness {
     }
 
     private final PeerLiveness liveness;
-    private final GroupId group;
+    private final RaftGroupId group;
     private final ReplicaId self;
     private final LivenessTimeouts timeouts;
-    private final Runnable onTurn;
+    private final Runnable onPermit;
     private long originTick;
     private boolean mayQuiesce;
     private long clientTick = NEVER;
@@ -73,21 +73,21 @@ public final class GroupLiveness {
     @Nullable
     Priority queuedAs;
 
-    boolean hasTurn;
+    boolean hasPermit;
 
-    /** @param onTurn steps the core's turn input; called from {@link PeerLiveness#onTick} */
+    /** @param onPermit steps the core's permit input; called from {@link PeerLiveness#onTick} */
     public GroupLiveness(
-            PeerLiveness liveness, GroupId group, ReplicaId self, LivenessTimeouts timeouts, Runnable onTurn) {
+            PeerLiveness liveness, RaftGroupId group, ReplicaId self, LivenessTimeouts timeouts, Runnable onPermit) {
         this.liveness = liveness;
         this.group = group;
         this.self = self;
         this.timeouts = timeouts;
-        this.onTurn = onTurn;
+        this.onPermit = onPermit;
     }
 
     /** Returns the liveness of a replica without a host, which never quiesces as leader. */
     public static GroupLiveness standalone(ReplicaId self, LivenessTimeouts timeouts) {
-        return new GroupLiveness(new PeerLiveness(0, (_, _) -> {}), GroupId.METADATA, self, timeouts, () -> {});
+        return new GroupLiveness(new PeerLiveness(0, (_, _) -> {}), RaftGroupId.METADATA, self, timeouts, () -> {});
     }
 
     // ---- for the host -------------------------------------------------------------------------------------------
@@ -112,7 +112,7 @@ public final class GroupLiveness {
         }
         releaseFollowers();
         liveness.pacer().dequeue(this);
-        endTurn();
+        releasePermit();
     }
 
     public boolean mayQuiesce() {
@@ -125,7 +125,7 @@ public final class GroupLiveness {
     public void onClientWaiting() {
         clientTick = liveness.tick();
         if (queuedAs != null) {
-            requestTurn(Priority.CLIENTS);
+            requestPermit(Priority.CLIENTS);
         }
     }
 
@@ -138,50 +138,50 @@ public final class GroupLiveness {
         return liveness.tick() - clientTick < (long) CLIENT_TIMEOUTS * timeouts.silenceTicks();
     }
 
-    /** Whether the replica may campaign now. If not, it is queued for a turn. */
-    public boolean tryBeginTurn(Priority wanted) {
-        if (tryBeginSpareTurn()) {
+    /** Whether the replica may campaign now. If not, it is queued for a permit. */
+    public boolean tryAcquirePermit(Priority wanted) {
+        if (tryAcquireSparePermit()) {
             return true;
         }
-        requestTurn(wanted);
+        requestPermit(wanted);
         return false;
     }
 
-    /** Like {@link #tryBeginTurn}, but never queues the replica. */
-    public boolean tryBeginSpareTurn() {
-        if (!mayQuiesce() || hasTurn) {
+    /** Like {@link #tryAcquirePermit}, but never queues the replica. */
+    public boolean tryAcquireSparePermit() {
+        if (!mayQuiesce() || hasPermit) {
             return true;
         }
         if (liveness.pacer().hasRoom()) {
-            beginTurn();
+            acquirePermit();
             return true;
         }
         return false;
     }
 
-    /** Begins a turn at once, beyond the limit if necessary, which holds back the queued groups. */
-    public void beginTurn() {
+    /** Takes a permit at once, beyond the limit if necessary, which holds back the queued groups. */
+    public void acquirePermit() {
         if (mayQuiesce()) {
             liveness.pacer().begin(this, liveness.tick());
         }
     }
 
-    public void endTurn() {
-        if (hasTurn) {
+    public void releasePermit() {
+        if (hasPermit) {
             liveness.pacer().end(this);
         }
     }
 
-    void requestTurn() {
-        requestTurn(session == null ? Priority.NORMAL : priority);
+    void requestPermit() {
+        requestPermit(session == null ? Priority.NORMAL : priority);
     }
 
-    private void requestTurn(Priority wanted) {
+    private void requestPermit(Priority wanted) {
         liveness.pacer().enqueue(this, hasWaitingClients() ? Priority.CLIENTS : wanted);
     }
 
-    void onTurn() {
-        onTurn.run();
+    void onPermit() {
+        onPermit.run();
     }
 
     // ---- as leader ----------------------------------------------------------------------------------------------
@@ -210,7 +210,7 @@ public final class GroupLiveness {
                 .isSilent();
     }
 
-    /** Requests a turn once the broker of an {@link #isAbsent absent} peer responds. */
+    /** Requests a permit once the broker of an {@link #isAbsent absent} peer responds. */
     public void watch(ReplicaId peer) {
         link(peer, LeaderSession.WATCH);
     }
@@ -251,9 +251,9 @@ public final class GroupLiveness {
     /**
      * Accepts the pings of the leader's event loop as heartbeats from now on.
      *
-     * @param turnPriority applies if the session lapses
+     * @param permitPriority applies if the session lapses
      */
-    public void join(ReplicaId leader, long leaderEndpoint, int leaderTerm, Priority turnPriority) {
+    public void join(ReplicaId leader, long leaderEndpoint, int leaderTerm, Priority permitPriority) {
         // A term has one leader and one process, so a member never changes its session.
         FollowerSession joined = session == null
                 ? liveness.followerSession(new FollowerSession.Key(leader, leaderEndpoint), timeouts)
@@ -262,7 +262,7 @@ public final class GroupLiveness {
         joined.onLeaderContact();
         session = joined;
         term = leaderTerm;
-        priority = turnPriority;
+        priority = permitPriority;
     }
 
     /** Whether this replica is a quiescent follower. The following methods require it. */

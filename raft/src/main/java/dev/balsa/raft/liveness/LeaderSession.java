@@ -53,7 +53,7 @@ final class LeaderSession {
         }
         if (!isSilent && tick - heardTick >= timeouts.silenceTicks()) {
             isSilent = true;
-            members.forEach(GroupLiveness::requestTurn);
+            members.forEach(GroupLiveness::requestPermit);
         }
         if (tick % timeouts.pingTicks() == 0) {
             ping();
@@ -72,7 +72,7 @@ final class LeaderSession {
         answeredPingTick = pong.tick();
         if (pong.state() == RaftMessage.SessionState.UNKNOWN) {
             isEnded = true;
-            members.forEach(GroupLiveness::requestTurn);
+            members.forEach(GroupLiveness::requestPermit);
             return;
         }
         heardTick = liveness.tick();
@@ -81,7 +81,7 @@ final class LeaderSession {
         }
         if (isSilent) {
             isSilent = false;
-            members.forEach(GroupLiveness::requestTurn);
+            members.forEach(GroupLiveness::requestPermit);
         }
     }
 

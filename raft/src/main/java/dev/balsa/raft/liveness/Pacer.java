@@ -10,37 +10,37 @@ import java.util.SequencedSet;
 
 /**
  * Limits how many groups of an event loop hold an election or wake up at a time. Thousands at once would delay the
- * responses that each of them waits for, until they all time out. Turns start together at a tick, so that their messages
+ * responses that each of them waits for, until they all time out. Permits are granted together at a tick, so that their messages
  * share frames and their votes share an fsync, and end when the work is done, so that the rate adapts to the load.
  */
 final class Pacer {
-    static final int MAX_TURNS = 128;
+    static final int MAX_PERMITS = 128;
 
     /** Groups with waiting clients never queue behind a full window of idle ones. */
-    private static final int MAX_TURNS_FOR_CLIENTS = 3 * MAX_TURNS;
+    private static final int MAX_PERMITS_FOR_CLIENTS = 3 * MAX_PERMITS;
 
-    /** Bounds the work of one tick if turns end at once. */
+    /** Bounds the work of one tick if permits are released at once. */
     private static final int MAX_STARTS_PER_TICK = 512;
 
-    /** Frees the turn of a group whose peers do not respond. */
-    private static final int TURN_TICKS = 10;
+    /** Frees the permit of a group whose peers do not respond. */
+    private static final int PERMIT_TICKS = 10;
 
     private final Map<Priority, SequencedSet<GroupLiveness>> queues = new EnumMap<>(Priority.class);
 
-    /** The tick at which each turn began, oldest first. */
-    private final SequencedMap<GroupLiveness, Long> turns = new LinkedHashMap<>();
+    /** The tick at which each permit was granted, oldest first. */
+    private final SequencedMap<GroupLiveness, Long> permits = new LinkedHashMap<>();
 
     private int queued;
 
     Pacer() {
-        // A turn may queue its group again, which must not change the map while it is iterated.
+        // A group may queue again when it gets its permit, which must not change the map while it is iterated.
         for (Priority priority : Priority.values()) {
             queues.put(priority, new LinkedHashSet<>());
         }
     }
 
     boolean hasRoom() {
-        return queued == 0 && turns.size() < MAX_TURNS;
+        return queued == 0 && permits.size() < MAX_PERMITS;
     }
 
     /** Queues the group, or raises its priority. */
@@ -63,30 +63,30 @@ final class Pacer {
     }
 
     void begin(GroupLiveness group, long tick) {
-        group.hasTurn = true;
-        turns.putLast(group, tick);
+        group.hasPermit = true;
+        permits.putLast(group, tick);
     }
 
     void end(GroupLiveness group) {
-        group.hasTurn = false;
-        turns.remove(group);
+        group.hasPermit = false;
+        permits.remove(group);
     }
 
     void onTick(long tick) {
-        while (!turns.isEmpty() && tick - turns.firstEntry().getValue() >= TURN_TICKS) {
-            end(turns.firstEntry().getKey());
+        while (!permits.isEmpty() && tick - permits.firstEntry().getValue() >= PERMIT_TICKS) {
+            end(permits.firstEntry().getKey());
         }
         int budget = MAX_STARTS_PER_TICK;
         for (Map.Entry<Priority, SequencedSet<GroupLiveness>> entry : queues.entrySet()) {
             SequencedSet<GroupLiveness> queue = entry.getValue();
-            int limit = entry.getKey() == Priority.CLIENTS ? MAX_TURNS_FOR_CLIENTS : MAX_TURNS;
-            for (; budget > 0 && !queue.isEmpty() && turns.size() < limit; budget--) {
+            int limit = entry.getKey() == Priority.CLIENTS ? MAX_PERMITS_FOR_CLIENTS : MAX_PERMITS;
+            for (; budget > 0 && !queue.isEmpty() && permits.size() < limit; budget--) {
                 // The designated replicas of the same groups go first to last on another broker. In the same order, the
                 // two would campaign for the same groups at the same time and split every vote.
                 GroupLiveness group = entry.getKey() == Priority.NORMAL ? queue.getLast() : queue.getFirst();
                 dequeue(group);
                 begin(group, tick);
-                group.onTurn();
+                group.onPermit();
             }
         }
     }

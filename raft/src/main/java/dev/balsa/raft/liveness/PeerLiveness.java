@@ -1,6 +1,6 @@
 package dev.balsa.raft.liveness;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.HashMap;
@@ -51,7 +51,7 @@ public final class PeerLiveness {
         tick++;
     }
 
-    /** Sends pings, detects silence and gives waiting groups their turns. */
+    /** Sends pings, detects silence and gives waiting groups their permits. */
     public void onTick() {
         leading.values().removeIf(LeaderSession::isUnused);
         leading.values().forEach(LeaderSession::onTick);
@@ -141,7 +141,7 @@ public final class PeerLiveness {
     // ---- for the sessions and groups ----------------------------------------------------------------------------
 
     /** A replica that stopped could not vote, so its departure did not block renewals. Its successor can. */
-    void onGroupStarted(GroupId group) {
+    void onGroupStarted(RaftGroupId group) {
         following.values().forEach(session -> session.withdrawals.escalate(group));
     }
 

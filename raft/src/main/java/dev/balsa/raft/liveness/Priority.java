@@ -1,6 +1,6 @@
 package dev.balsa.raft.liveness;
 
-/** The order in which groups that wait for a turn receive one. */
+/** The order in which groups that wait for a permit receive one. */
 public enum Priority {
     /** A client is waiting for the group. */
     CLIENTS,

@@ -1,6 +1,6 @@
 package dev.balsa.raft.liveness;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -14,7 +14,7 @@ final class WakeNotices {
     private record Notice(Route route, RaftMessage.Wake wake, boolean blocksRenewal) {}
 
     private final PeerLiveness liveness;
-    private final Map<GroupId, Notice> pending = new LinkedHashMap<>();
+    private final Map<RaftGroupId, Notice> pending = new LinkedHashMap<>();
     private int blocking;
 
     WakeNotices(PeerLiveness liveness) {
@@ -33,7 +33,7 @@ final class WakeNotices {
     }
 
     /** Makes the group's pending notice, if any, block renewals. */
-    void escalate(GroupId group) {
+    void escalate(RaftGroupId group) {
         Notice notice = pending.get(group);
         if (notice != null) {
             add(notice.route(), notice.wake().term(), true, false);
@@ -41,14 +41,14 @@ final class WakeNotices {
     }
 
     /** The id tells a delayed acknowledgement of an earlier notice from that of the current one. */
-    void onAcknowledged(GroupId group, long id) {
+    void onAcknowledged(RaftGroupId group, long id) {
         Notice notice = pending.get(group);
         if (notice != null && notice.wake().id() == id) {
             remove(group);
         }
     }
 
-    private @Nullable Notice remove(GroupId group) {
+    private @Nullable Notice remove(RaftGroupId group) {
         Notice removed = pending.remove(group);
         blocking -= removed != null && removed.blocksRenewal() ? 1 : 0;
         return removed;

@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -43,8 +43,8 @@ final class BlockingIo {
      * competes with a thousand groups that depend on it. If the executor itself was full the task may never run, so
      * callers also retry on ticks.
      */
-    void whenAvailable(GroupId group, Runnable task) {
-        if (group.equals(GroupId.METADATA)) {
+    void whenAvailable(RaftGroupId group, Runnable task) {
+        if (group.equals(RaftGroupId.METADATA)) {
             waiting.addFirst(task);
         } else {
             waiting.addLast(task);

@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 
 /**
@@ -11,7 +11,7 @@ public interface CatchUpThrottle {
 
     CatchUpThrottle NONE = new CatchUpThrottle() {
         @Override
-        public boolean appliesTo(GroupId group, ReplicaId learner) {
+        public boolean appliesTo(RaftGroupId group, ReplicaId learner) {
             return false;
         }
 
@@ -24,7 +24,7 @@ public interface CatchUpThrottle {
         public void release(long bytes) {}
     };
 
-    boolean appliesTo(GroupId group, ReplicaId learner);
+    boolean appliesTo(RaftGroupId group, ReplicaId learner);
 
     /** Takes bytes from the budget. If it returns false, the caller tries again on the next tick. */
     boolean tryAcquire(int bytes);

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs an event loop on a shared executor thread, one task per turn. A turn sees all messages that thread has received,
- * and its outgoing messages are sent before the next turn.
+ * Runs an event loop on a shared executor thread, one task per iteration. An iteration sees all messages that thread has received,
+ * and its outgoing messages are sent before the next iteration.
  */
 final class ExecutorLoopDriver implements LoopDriver {
     private static final long MIN_SLICE_NANOS = 5_000_000L;
@@ -21,7 +21,7 @@ final class ExecutorLoopDriver implements LoopDriver {
     private final HostFailureListener failures;
     private final CountDownLatch terminated = new CountDownLatch(1);
     /**
-     * The thread that clears this flag must schedule a turn. Never set after termination, when the executor may be shut
+     * The thread that clears this flag must schedule an iteration. Never set after termination, when the executor may be shut
      * down.
      */
     private final AtomicBoolean isIdle = new AtomicBoolean();
@@ -53,7 +53,7 @@ final class ExecutorLoopDriver implements LoopDriver {
     @Override
     public void wake() {
         if (isIdle.get() && isIdle.compareAndSet(true, false)) {
-            executor.execute(this::turn);
+            executor.execute(this::iterate);
         }
     }
 
@@ -83,10 +83,10 @@ final class ExecutorLoopDriver implements LoopDriver {
     private void beginSlice(long yieldedAtNanos) {
         long nowNanos = clock.nanos();
         sliceEndNanos = nowNanos + Math.clamp(nowNanos - yieldedAtNanos, MIN_SLICE_NANOS, MAX_SLICE_NANOS);
-        turn();
+        iterate();
     }
 
-    private void turn() {
+    private void iterate() {
         GroupLoop groupLoop = Objects.requireNonNull(loop);
         try {
             long nowNanos = clock.nanos();
@@ -95,8 +95,8 @@ final class ExecutorLoopDriver implements LoopDriver {
                 end();
             } else if (nowNanos - sliceEndNanos >= 0) {
                 yieldThread(nowNanos);
-            } else if (groupLoop.turn(nowNanos)) {
-                executor.execute(this::turn);
+            } else if (groupLoop.iterate(nowNanos)) {
+                executor.execute(this::iterate);
             } else {
                 becomeIdle(groupLoop);
             }

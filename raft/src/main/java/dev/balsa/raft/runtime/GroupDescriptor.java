@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
 import java.util.UUID;
@@ -14,4 +14,4 @@ import java.util.UUID;
  * @param initialConfiguration the group's first configuration, or {@link Configuration#EMPTY} for a replica added later
  */
 public record GroupDescriptor(
-        GroupId group, String topic, UUID topicId, int partition, ReplicaId self, Configuration initialConfiguration) {}
+        RaftGroupId group, String topic, UUID topicId, int partition, ReplicaId self, Configuration initialConfiguration) {}

@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.Persist;
@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The single-threaded event loop of many Raft groups. Each iteration ({@link #turn}) drains pending events, steps the
- * affected groups and executes their effects together, which batches whatever arrived during the previous turn. The
+ * The single-threaded event loop of many Raft groups. Each {@link #iterate iteration} drains pending events, steps the
+ * affected groups and executes their effects together, which batches whatever arrived during the previous iteration. The
  * caller supplies the thread.
  */
 final class GroupLoop {
@@ -34,11 +34,11 @@ final class GroupLoop {
     private static final int MAX_ROUNDS = 8;
 
     private static final int EVENTS_PER_CLOCK_CHECK = 32;
-    private static final int SHUTDOWN_TURNS = 16;
+    private static final int SHUTDOWN_ITERATIONS = 16;
     private static final int MAX_QUIESCENT_HANDOVERS = 512;
 
     private final HostSettings settings;
-    private final HostPorts ports;
+    private final HostDependencies dependencies;
     private final Runnable wakeUp;
     private final BlockingIo blockingIo;
     private final TickSchedule ticks;
@@ -59,7 +59,7 @@ final class GroupLoop {
     private final AtomicInteger quiescentReplicas = new AtomicInteger();
 
     private final AtomicReference<ElectionCounts> elections = new AtomicReference<>(ElectionCounts.NONE);
-    private final Map<GroupId, HostedGroup> groups = new LinkedHashMap<>();
+    private final Map<RaftGroupId, HostedGroup> groups = new LinkedHashMap<>();
     private final Map<Integer, ReplicaId> lastSeen = new HashMap<>();
     private final Outbox outbox = new Outbox();
     private final Queue<GroupScan> scans = new ArrayDeque<>();
@@ -74,16 +74,16 @@ final class GroupLoop {
      * @param endpoint identifies this loop and process in liveness sessions
      * @param wakeUp called from any thread after it enqueues work
      */
-    GroupLoop(HostSettings settings, HostPorts ports, long endpoint, Runnable wakeUp) {
+    GroupLoop(HostSettings settings, HostDependencies dependencies, long endpoint, Runnable wakeUp) {
         this.liveness = new PeerLiveness(endpoint, this::post);
         this.settings = settings;
-        this.ports = ports;
+        this.dependencies = dependencies;
         this.wakeUp = wakeUp;
-        this.blockingIo = new BlockingIo(ports.blockingIo(), this::execute, settings.maxBlockingTasks());
+        this.blockingIo = new BlockingIo(dependencies.blockingIo(), this::execute, settings.maxBlockingTasks());
         this.ticks = new TickSchedule(
-                settings.tickNanos(), settings.maxCatchUpTicks(), ports.clock().nanos());
+                settings.tickNanos(), settings.maxCatchUpTicks(), dependencies.clock().nanos());
         // Include journals that hold none of this loop's groups: any journal failure halts all groups.
-        ports.store().journals().forEach(journal -> writeQueues.put(journal, new JournalWriteQueue(this, journal)));
+        dependencies.store().journals().forEach(journal -> writeQueues.put(journal, new JournalWriteQueue(this, journal)));
     }
 
     void execute(Runnable task) {
@@ -140,7 +140,7 @@ final class GroupLoop {
 
     /**
      * Notifies a core that entries up to the index were stored or deleted. First reports them durable and delivers them
-     * while they are still in memory. On the replica that syncs last all this happens in one turn, and it would
+     * while they are still in memory. On the replica that syncs last all this happens in one iteration, and it would
      * otherwise read back the entries it just wrote.
      */
     private void release(GroupLog log, long index, Input input) {
@@ -157,7 +157,7 @@ final class GroupLoop {
 
     void onJournalFailed(String cause) {
         execute(() -> onStoreFailed(cause));
-        ports.failures().onHostFailed(cause);
+        dependencies.failures().onHostFailed(cause);
     }
 
     void countElections(ElectionCounts added) {
@@ -187,21 +187,21 @@ final class GroupLoop {
      *
      * @return whether more work is ready
      */
-    boolean turn(long nowNanos) {
+    boolean iterate(long nowNanos) {
         // Run ticks before the mailbox, so that a queued heartbeat resets the election timeout after them. The leader's
         // read lease relies on that timeout counting from receipt.
         runDueTicks(nowNanos);
         completeDurableWrites();
         drainMailbox();
-        ticks.onEventsProcessed(ports.clock().nanos(), !mailbox.isEmpty());
+        ticks.onEventsProcessed(dependencies.clock().nanos(), !mailbox.isEmpty());
         flush();
         advanceScan();
         return hasWork();
     }
 
-    /** Runs a few more turns at shutdown to execute the effects of the last commands. */
+    /** Runs a few more iterations at shutdown to execute the effects of the last commands. */
     void drainForShutdown() {
-        for (int i = 0; i < SHUTDOWN_TURNS && turn(ports.clock().nanos()); i++) {
+        for (int i = 0; i < SHUTDOWN_ITERATIONS && iterate(dependencies.clock().nanos()); i++) {
             Thread.onSpinWait();
         }
     }
@@ -252,7 +252,7 @@ final class GroupLoop {
             return;
         }
         JournalWriteQueue queue =
-                Objects.requireNonNull(writeQueues.get(ports.store().journalOf(group.log())));
+                Objects.requireNonNull(writeQueues.get(dependencies.store().journalOf(group.log())));
         queue.write(group, write);
     }
 
@@ -278,7 +278,7 @@ final class GroupLoop {
     }
 
     CatchUpThrottle throttle() {
-        return ports.throttle();
+        return dependencies.throttle();
     }
 
     BlockingIo blockingIo() {
@@ -313,7 +313,7 @@ final class GroupLoop {
             due.forEach(group -> group.afterTick(nowNanos));
         }
         if (missed > 0) {
-            ticks.onTicksDone(ports.clock().nanos());
+            ticks.onTicksDone(dependencies.clock().nanos());
         } else if (ticks.pollStandstill(nowNanos)) {
             liveness.repeatPings();
         }
@@ -332,12 +332,12 @@ final class GroupLoop {
 
     /**
      * The time limit counts from the first event and is checked periodically. Otherwise slow ticks or CPU starvation
-     * would limit the loop to one event per turn and delay follower responses by a second.
+     * would limit the loop to one event per iteration and delay follower responses by a second.
      */
     private void drainMailbox() {
-        long startNanos = ports.clock().nanos();
+        long startNanos = dependencies.clock().nanos();
         workSinceClockCheck = 0;
-        for (int processed = 1; processed <= settings.maxTurnEvents(); processed++) {
+        for (int processed = 1; processed <= settings.maxIterationEvents(); processed++) {
             Runnable event = mailbox.poll();
             if (event == null) {
                 return;
@@ -345,7 +345,7 @@ final class GroupLoop {
             event.run();
             if (++workSinceClockCheck >= EVENTS_PER_CLOCK_CHECK) {
                 workSinceClockCheck = 0;
-                if (ports.clock().nanos() - startNanos > settings.maxTurnNanos()) {
+                if (dependencies.clock().nanos() - startNanos > settings.maxIterationNanos()) {
                     return;
                 }
             }
@@ -362,11 +362,11 @@ final class GroupLoop {
             dirty = flushing;
             flushing = batch;
             batch.forEach(HostedGroup::executeEffects);
-            outbox.flush(ports.transport());
+            outbox.flush(dependencies.transport());
             batch.forEach(HostedGroup::notifyListener);
             batch.clear();
         }
-        outbox.flush(ports.transport());
+        outbox.flush(dependencies.transport());
     }
 
     private void deliver(GroupMessage message) {

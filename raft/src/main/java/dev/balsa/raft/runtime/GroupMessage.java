@@ -1,11 +1,11 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
 
 /** A Raft message addressed to a replica on another broker. */
-public record GroupMessage(GroupId group, ReplicaId from, ReplicaId to, RaftMessage message) {
+public record GroupMessage(RaftGroupId group, ReplicaId from, ReplicaId to, RaftMessage message) {
     /**
      * Whether this replica is the recipient. Messages for an earlier incarnation are dropped, except ObserverHello: an
      * observer that was offline may know only replaced replicas.

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Visits groups of one event loop, a few per turn, so that messages and requests do not queue behind them. */
+/** Visits groups of one event loop, a few per iteration, so that messages and requests do not queue behind them. */
 final class GroupScan {
-    static final int GROUPS_PER_TURN = 256;
+    static final int GROUPS_PER_ITERATION = 256;
 
     private final Iterator<RaftGroup> remaining;
     private final Consumer<RaftGroup> visitor;
@@ -25,7 +25,7 @@ final class GroupScan {
     /** Visits the next groups and returns whether any are left. Event loop only. */
     boolean advance() {
         try {
-            for (int i = 0; i < GROUPS_PER_TURN && remaining.hasNext(); i++) {
+            for (int i = 0; i < GROUPS_PER_ITERATION && remaining.hasNext(); i++) {
                 visitor.accept(remaining.next());
             }
         } catch (RuntimeException e) {

@@ -7,8 +7,8 @@ package dev.balsa.raft.runtime;
  * @param tickNanos duration of one Raft tick
  * @param maxCatchUpTicks missed ticks replayed after a stall; the rest are dropped, so that a paused process does not
  *     fire all its timeouts before reading its messages
- * @param maxTurnEvents mailbox events per turn
- * @param maxTurnNanos time after which a turn takes no more events; checked periodically
+ * @param maxIterationEvents mailbox events per iteration
+ * @param maxIterationNanos time after which an iteration takes no more events; checked periodically
  * @param mailboxBytes memory limit for offered tasks queued on one loop
  * @param maxBlockingTasks in-flight blocking I/O tasks per loop
  * @param deliveryBytes size of one segment read for a listener that is catching up
@@ -19,21 +19,21 @@ public record HostSettings(
         int loops,
         long tickNanos,
         int maxCatchUpTicks,
-        int maxTurnEvents,
-        long maxTurnNanos,
+        int maxIterationEvents,
+        long maxIterationNanos,
         long mailboxBytes,
         int maxBlockingTasks,
         int deliveryBytes,
         long cacheBytes) {
     /**
-     * One loop, 50 ms ticks with at most 3 replayed, turns of 512 events or 1 ms, 32 MiB of queued proposals, 16 MiB of
+     * One loop, 50 ms ticks with at most 3 replayed, iterations of 512 events or 1 ms, 32 MiB of queued proposals, 16 MiB of
      * cache.
      */
     public static final HostSettings DEFAULT =
             new HostSettings(1, 50_000_000L, 3, 512, 1_000_000L, 32L << 20, 16, 1 << 20, 16L << 20);
 
     public HostSettings {
-        if (loops < 1 || tickNanos < 1 || maxCatchUpTicks < 1 || maxTurnEvents < 1 || maxBlockingTasks < 1) {
+        if (loops < 1 || tickNanos < 1 || maxCatchUpTicks < 1 || maxIterationEvents < 1 || maxBlockingTasks < 1) {
             throw new IllegalArgumentException("loops, ticks, events and reads must be at least 1");
         }
     }
@@ -48,8 +48,8 @@ public record HostSettings(
                 count,
                 tickNanos,
                 maxCatchUpTicks,
-                maxTurnEvents,
-                maxTurnNanos,
+                maxIterationEvents,
+                maxIterationNanos,
                 mailboxBytes,
                 maxBlockingTasks,
                 deliveryBytes,

@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.EntryFactory;
@@ -32,12 +32,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class HostedGroup implements RaftGroup {
     private static final Input TICK = new Input.Tick();
-    private static final Input TURN = new Input.Turn();
+    private static final Input PERMIT = new Input.Permit();
     private static final System.Logger LOG = System.getLogger(HostedGroup.class.getName());
 
     private final GroupLoop loop;
     private final GroupLog log;
-    private final GroupId id;
+    private final RaftGroupId id;
     private final ReplicaId self;
     private final RaftCore core;
     private final GroupLiveness liveness;
@@ -78,7 +78,7 @@ final class HostedGroup implements RaftGroup {
 
         this.id = log.descriptor().group();
         this.self = log.descriptor().self();
-        this.liveness = new GroupLiveness(loop.liveness(), id, self, settings.livenessTimeouts(), () -> step(TURN));
+        this.liveness = new GroupLiveness(loop.liveness(), id, self, settings.livenessTimeouts(), () -> step(PERMIT));
         this.core = newCore.apply(liveness);
         this.ticks = new GroupTicks(this, loop.ticks(), loop.deadlines(), core, settings.electionTicksMin());
         this.events = new ListenerEventQueue(core, effects);
@@ -94,7 +94,7 @@ final class HostedGroup implements RaftGroup {
     }
 
     @Override
-    public GroupId id() {
+    public RaftGroupId id() {
         return id;
     }
 
@@ -149,7 +149,7 @@ final class HostedGroup implements RaftGroup {
 
     @Override
     public boolean tryReserveElection() {
-        return liveness.tryBeginSpareTurn();
+        return liveness.tryAcquireSparePermit();
     }
 
     @Override
@@ -387,7 +387,7 @@ final class HostedGroup implements RaftGroup {
         return !wasDirty;
     }
 
-    /** Submits this turn's writes, messages and reads. */
+    /** Submits this iteration's writes, messages and reads. */
     void executeEffects() {
         isDirty = false;
         Persist persist = effects.persist();
@@ -584,7 +584,7 @@ final class HostedGroup implements RaftGroup {
     /** Logs follower transitions at DEBUG: a thousand of them at INFO would slow startup noticeably. */
     private void deliverRoleChange(RaftStatus status) {
         boolean isLeader = status.role() == Role.LEADER;
-        boolean isNotable = isLeader || wasLeader || id.equals(GroupId.METADATA);
+        boolean isNotable = isLeader || wasLeader || id.equals(RaftGroupId.METADATA);
         wasLeader = isLeader;
         monitor.onRoleChanged(status);
         LOG.log(
@@ -596,7 +596,7 @@ final class HostedGroup implements RaftGroup {
     }
 
     private void maybeFinishStop() {
-        // A dirty group still has to write this turn's effects.
+        // A dirty group still has to write this iteration's effects.
         if (isStopping && !isDirty && writesInFlight == 0 && readsInFlight == 0) {
             loop.remove(this);
             ticks.end();

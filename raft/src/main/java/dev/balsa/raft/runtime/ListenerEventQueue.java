@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Queues listener events after each step, preserving the order that merged {@link Effects} lose. If a proposal is
- * appended and leadership is lost in one turn, the listener must see the append first, or it would never complete the
+ * appended and leadership is lost in one iteration, the listener must see the append first, or it would never complete the
  * request.
  */
 final class ListenerEventQueue {
@@ -43,7 +43,7 @@ final class ListenerEventQueue {
     /** Call after every step. Queues results, then durable and commit progress, then any role change. */
     void observe() {
         List<Effects.Result> results = effects.results();
-        // A halting core clears the turn's effects. Results already queued remain, followed by the halt event.
+        // A halting core clears the iteration's effects. Results already queued remain, followed by the halt event.
         resultsSeen = Math.min(resultsSeen, results.size());
         for (; resultsSeen < results.size(); resultsSeen++) {
             waiting.add(new ListenerEvent.RequestCompleted(results.get(resultsSeen)));

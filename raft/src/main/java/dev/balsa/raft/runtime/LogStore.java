@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.util.List;
 
@@ -18,7 +18,7 @@ public interface LogStore extends AutoCloseable {
     /**
      * Durably deletes a group and its files. Writes to it must have stopped. Blocking; do not call on an event loop.
      */
-    void drop(GroupId group) throws IOException;
+    void drop(RaftGroupId group) throws IOException;
 
     /** A fixed, non-empty list. */
     List<LogJournal> journals();

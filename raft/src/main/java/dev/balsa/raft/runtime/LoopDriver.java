@@ -10,7 +10,7 @@ sealed interface LoopDriver permits ThreadLoopDriver, ExecutorLoopDriver {
     /** Called from any thread after enqueuing work. Never runs the loop inline, and is cheap while the loop is busy. */
     void wake();
 
-    /** Waits for the loop's last turn, unless called on its own thread. Idempotent. */
+    /** Waits for the loop's last iteration, unless called on its own thread. Idempotent. */
     void stop();
 
     /** Fails the host. Otherwise the groups of a dead loop would appear reachable to their peers forever. */

@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.EntryFactory;
 import dev.balsa.raft.core.Input;
@@ -28,20 +28,20 @@ import org.jspecify.annotations.Nullable;
 public final class MultiRaftHost implements RaftHost {
     private static final int PRIORITIZE_BYTES = 128;
 
-    private final HostPorts ports;
+    private final HostDependencies dependencies;
     private final List<GroupLoop> loops = new ArrayList<>();
     private final List<LoopDriver> drivers = new ArrayList<>();
-    private final Map<GroupId, HostedGroup> groups = new ConcurrentHashMap<>();
+    private final Map<RaftGroupId, HostedGroup> groups = new ConcurrentHashMap<>();
 
-    private MultiRaftHost(HostPorts ports) {
-        this.ports = ports;
+    private MultiRaftHost(HostDependencies dependencies) {
+        this.dependencies = dependencies;
     }
 
     /** Creates and starts a host with a dedicated thread per event loop. */
-    public static MultiRaftHost threaded(HostSettings settings, HostPorts ports) {
-        MultiRaftHost host = new MultiRaftHost(reportingOnce(ports));
+    public static MultiRaftHost threaded(HostSettings settings, HostDependencies dependencies) {
+        MultiRaftHost host = new MultiRaftHost(reportingOnce(dependencies));
         for (int i = 0; i < settings.loops(); i++) {
-            host.addLoop(settings, new ThreadLoopDriver("balsa-loop-" + i, ports.clock(), host.ports.failures()));
+            host.addLoop(settings, new ThreadLoopDriver("balsa-loop-" + i, dependencies.clock(), host.dependencies.failures()));
         }
         return host;
     }
@@ -52,35 +52,35 @@ public final class MultiRaftHost implements RaftHost {
      *
      * @param thread single-threaded; must accept tasks until {@link #close} returns. The host does not shut it down
      */
-    public static MultiRaftHost sharing(ScheduledExecutorService thread, HostSettings settings, HostPorts ports) {
-        MultiRaftHost host = new MultiRaftHost(reportingOnce(ports));
+    public static MultiRaftHost sharing(ScheduledExecutorService thread, HostSettings settings, HostDependencies dependencies) {
+        MultiRaftHost host = new MultiRaftHost(reportingOnce(dependencies));
         for (int i = 0; i < settings.loops(); i++) {
-            host.addLoop(settings, new ExecutorLoopDriver(thread, ports.clock(), host.ports.failures()));
+            host.addLoop(settings, new ExecutorLoopDriver(thread, dependencies.clock(), host.dependencies.failures()));
         }
         return host;
     }
 
-    /** Creates a host driven only by {@link #turn}, so that a whole cluster can run on one thread in virtual time. */
-    public static MultiRaftHost stepped(HostSettings settings, HostPorts ports) {
-        MultiRaftHost host = new MultiRaftHost(reportingOnce(ports));
+    /** Creates a host driven only by {@link #iterate}, so that a whole cluster can run on one thread in simulated time. */
+    public static MultiRaftHost stepped(HostSettings settings, HostDependencies dependencies) {
+        MultiRaftHost host = new MultiRaftHost(reportingOnce(dependencies));
         for (int i = 0; i < settings.loops(); i++) {
-            host.loops.add(new GroupLoop(settings, host.ports, host.nextEndpoint(), () -> {}));
+            host.loops.add(new GroupLoop(settings, host.dependencies, host.nextEndpoint(), () -> {}));
         }
         return host;
     }
 
     /**
-     * Runs one turn of every loop of a {@link #stepped} host.
+     * Runs one iteration of every loop of a {@link #stepped} host.
      *
      * @return whether more work is ready
      */
-    public boolean turn(long nowNanos) {
+    public boolean iterate(long nowNanos) {
         if (!drivers.isEmpty()) {
-            throw new IllegalStateException("turn() requires a stepped host");
+            throw new IllegalStateException("iterate() requires a stepped host");
         }
         boolean hasMoreWork = false;
         for (GroupLoop loop : loops) {
-            hasMoreWork |= loop.turn(nowNanos);
+            hasMoreWork |= loop.iterate(nowNanos);
         }
         return hasMoreWork;
     }
@@ -92,14 +92,14 @@ public final class MultiRaftHost implements RaftHost {
             EntryFactory entries,
             long appliedIndex,
             Function<RaftGroup, GroupListener> listener) {
-        GroupId id = log.descriptor().group();
+        RaftGroupId id = log.descriptor().group();
         RecoveredLog recovered = log.recovered();
         Function<GroupLiveness, RaftCore> core = liveness -> new RaftCore(
                 settings,
                 log.descriptor().self(),
                 recovered,
                 new GuardedEntryFactory(entries),
-                ports.random().apply(id),
+                dependencies.random().apply(id),
                 liveness);
         GroupLoop loop = loopOf(id);
         HostedGroup group =
@@ -126,7 +126,7 @@ public final class MultiRaftHost implements RaftHost {
     }
 
     @Override
-    public void stop(GroupId id, Runnable whenStopped) {
+    public void stop(RaftGroupId id, Runnable whenStopped) {
         HostedGroup group = groups.get(id);
         if (group == null) {
             whenStopped.run();
@@ -141,7 +141,7 @@ public final class MultiRaftHost implements RaftHost {
     }
 
     @Override
-    public @Nullable RaftGroup group(GroupId id) {
+    public @Nullable RaftGroup group(RaftGroupId id) {
         return groups.get(id);
     }
 
@@ -183,16 +183,16 @@ public final class MultiRaftHost implements RaftHost {
     }
 
     /** Queues the input for the group, if it runs here. A later {@link #inspect} shows the outcome. */
-    public void forceQuorum(GroupId id, Input.ForceQuorum force) {
+    public void forceQuorum(RaftGroupId id, Input.ForceQuorum force) {
         force(id, force);
     }
 
     /** As {@link #forceQuorum}. */
-    public void forceRestart(GroupId id, Input.ForceRestart force) {
+    public void forceRestart(RaftGroupId id, Input.ForceRestart force) {
         force(id, force);
     }
 
-    private void force(GroupId id, Input force) {
+    private void force(RaftGroupId id, Input force) {
         HostedGroup group = groups.get(id);
         if (group != null) {
             group.execute(() -> group.step(force));
@@ -205,8 +205,8 @@ public final class MultiRaftHost implements RaftHost {
     }
 
     /** Returns a mutable copy of what each replica last published. Thread-safe; does not involve the event loops. */
-    public Map<GroupId, ReplicaStats> replicaStats() {
-        Map<GroupId, ReplicaStats> stats = new HashMap<>();
+    public Map<RaftGroupId, ReplicaStats> replicaStats() {
+        Map<RaftGroupId, ReplicaStats> stats = new HashMap<>();
         groups.forEach((id, group) -> stats.put(id, group.stats()));
         return stats;
     }
@@ -227,7 +227,7 @@ public final class MultiRaftHost implements RaftHost {
     }
 
     /** Calls {@link RaftGroup#onClientWaiting} if the group runs here. Thread-safe; skipped if the loop is overloaded. */
-    public void prioritize(GroupId id) {
+    public void prioritize(RaftGroupId id) {
         HostedGroup group = groups.get(id);
         if (group != null) {
             group.offer(PRIORITIZE_BYTES, group::onClientWaiting);
@@ -250,7 +250,7 @@ public final class MultiRaftHost implements RaftHost {
      * Makes the local leader of a group replicate to a replica that it does not know. An observer normally asks by itself, but cannot if all the voters
      * that it remembers have left, or if it missed its own removal.
      */
-    public void addObserver(GroupId id, ReplicaId replica) {
+    public void addObserver(RaftGroupId id, ReplicaId replica) {
         HostedGroup group = groups.get(id);
         if (group != null) {
             group.execute(() -> group.addObserver(replica));
@@ -303,7 +303,7 @@ public final class MultiRaftHost implements RaftHost {
     }
 
     private void addLoop(HostSettings settings, LoopDriver driver) {
-        GroupLoop loop = new GroupLoop(settings, ports, nextEndpoint(), driver::wake);
+        GroupLoop loop = new GroupLoop(settings, dependencies, nextEndpoint(), driver::wake);
         loops.add(loop);
         drivers.add(driver);
         driver.start(loop);
@@ -311,34 +311,34 @@ public final class MultiRaftHost implements RaftHost {
 
     /** The clock tells processes apart even if they use the same seed. */
     private long nextEndpoint() {
-        long seed = ports.random().apply(GroupId.METADATA).nextLong()
-                + ports.clock().nanos();
+        long seed = dependencies.random().apply(RaftGroupId.METADATA).nextLong()
+                + dependencies.clock().nanos();
         return new SplittableRandom(seed + loops.size()).nextLong();
     }
 
-    private GroupLoop loopOf(GroupId id) {
+    private GroupLoop loopOf(RaftGroupId id) {
         return loops.get(loopNumber(id));
     }
 
-    private int loopNumber(GroupId id) {
+    private int loopNumber(RaftGroupId id) {
         return Math.floorMod(Long.hashCode(id.value()), loops.size());
     }
 
     /** Reports only the first failure, since several loops may observe the same one. */
-    private static HostPorts reportingOnce(HostPorts ports) {
+    private static HostDependencies reportingOnce(HostDependencies dependencies) {
         AtomicBoolean isReported = new AtomicBoolean();
         HostFailureListener once = cause -> {
             if (isReported.compareAndSet(false, true)) {
-                ports.failures().onHostFailed(cause);
+                dependencies.failures().onHostFailed(cause);
             }
         };
-        return new HostPorts(
-                ports.store(),
-                ports.transport(),
-                ports.clock(),
-                ports.random(),
-                ports.blockingIo(),
+        return new HostDependencies(
+                dependencies.store(),
+                dependencies.transport(),
+                dependencies.clock(),
+                dependencies.random(),
+                dependencies.blockingIo(),
                 once,
-                ports.throttle());
+                dependencies.throttle());
     }
 }

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Batches one turn's messages by destination broker, so that they share a frame. */
+/** Batches one iteration's messages by destination broker, so that they share a frame. */
 final class Outbox {
     private final Map<Integer, List<GroupMessage>> byBroker = new HashMap<>();
 

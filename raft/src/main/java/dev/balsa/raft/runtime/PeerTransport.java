@@ -7,7 +7,7 @@ import java.util.List;
  * PeerListener}.
  */
 public interface PeerTransport extends AutoCloseable {
-    /** Sends one turn's messages to a broker. Order is preserved per connection. */
+    /** Sends one iteration's messages to a broker. Order is preserved per connection. */
     void send(int brokerId, List<GroupMessage> messages);
 
     @Override

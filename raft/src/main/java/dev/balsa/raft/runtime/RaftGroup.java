@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.Proposal;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * and {@link #log}.
  */
 public interface RaftGroup {
-    GroupId id();
+    RaftGroupId id();
 
     GroupLog log();
 
@@ -35,7 +35,7 @@ public interface RaftGroup {
     boolean offer(int sizeBytes, Runnable task);
 
     /**
-     * Appends all of the proposals or none. The listener gets the result later in the same turn. They are rejected if
+     * Appends all of the proposals or none. The listener gets the result later in the same iteration. They are rejected if
      * the entry factory throws.
      */
     void propose(long token, List<? extends Proposal> proposals);

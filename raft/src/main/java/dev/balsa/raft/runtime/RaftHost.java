@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.EntryFactory;
 import dev.balsa.raft.core.RaftSettings;
 import java.util.function.Function;
@@ -25,10 +25,10 @@ public interface RaftHost extends PeerListener, AutoCloseable {
      * Stops a group. When {@code whenStopped} runs, its callbacks and I/O have ended, and its writes are durable unless
      * the store failed. It runs on the event loop, or immediately if the group is unknown.
      */
-    void stop(GroupId group, Runnable whenStopped);
+    void stop(RaftGroupId group, Runnable whenStopped);
 
     @Nullable
-    RaftGroup group(GroupId group);
+    RaftGroup group(RaftGroupId group);
 
     /** Resigns leadership of all groups and stops the event loops. Does not close the store. */
     @Override

@@ -53,7 +53,7 @@ final class ThreadLoopDriver implements LoopDriver {
         }
         try {
             while (!isStopping) {
-                if (!groupLoop.turn(clock.nanos())) {
+                if (!groupLoop.iterate(clock.nanos())) {
                     park(groupLoop);
                 }
             }

@@ -53,7 +53,7 @@ final class TickSchedule {
         nanosOfTick[(int) (tick % HISTORY_TICKS)] = nowNanos;
     }
 
-    /** Reserves time for a backlog before the next tick, at least as much as the ticks of this turn took. */
+    /** Reserves time for a backlog before the next tick, at least as much as the ticks of this iteration took. */
     void onTicksDone(long nowNanos) {
         long beganNanos = nanosOf(tick);
         backlogEndNanos = beganNanos + Math.max(MAX_SLOWDOWN * tickNanos, 2 * (nowNanos - beganNanos));

@@ -39,7 +39,7 @@ class EffectsTest {
     }
 
     @Test
-    void truncationWithinTurnDoesNotReachStorage() {
+    void truncationWithinIterationDoesNotReachStorage() {
         out.openPersist(() -> 1);
         for (long index = 5; index <= 8; index++) {
             out.persistEntry(Replicas.entry(index, 1));
@@ -54,7 +54,7 @@ class EffectsTest {
 
     /** Only entries appended after the snapshot may reach storage. */
     @Test
-    void snapshotDiscardsEarlierLogChangesOfTurn() {
+    void snapshotDiscardsEarlierLogChangesOfIteration() {
         SnapshotMetadata snapshot = new SnapshotMetadata(new EntryId(40, 2), 0, Replicas.voters(1), new byte[0]);
         out.openPersist(() -> 1);
         out.persistHardState(new HardState(3, null));

@@ -147,9 +147,9 @@ class RandomScheduleTest {
             } else if (roll < 985) {
                 node.step(new Input.DiskChanged(DiskState.ofCode(random.nextInt(16))));
             } else if (roll < 993) {
-                node.openTurn();
+                node.openIteration();
             } else {
-                node.closeTurn();
+                node.closeIteration();
             }
         }
 
@@ -315,7 +315,7 @@ class RandomScheduleTest {
         // ---- recovery -------------------------------------------------------------------------------------------
 
         void recover() {
-            nodes.forEach(TraceNode::closeTurn);
+            nodes.forEach(TraceNode::closeIteration);
             nodes.forEach(this::restart);
             nodes.forEach(node -> node.step(new Input.DiskChanged(DiskState.HEALTHY)));
             long committedBefore = committed.size();

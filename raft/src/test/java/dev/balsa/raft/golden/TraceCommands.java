@@ -48,7 +48,7 @@ import java.util.TreeMap;
  * read-snapshot N [none]         completes the oldest snapshot read
  * stage N                        stages the oldest snapshot chunk
  * crash N, restart N             a crash loses in-flight writes
- * begin N, end N                 the steps between are one turn
+ * begin N, end N                 the steps between are one iteration
  * stabilize                      delivers and persists until nothing is left to do
  * status [N], log N
  * quietly COMMAND                without output
@@ -115,8 +115,8 @@ final class TraceCommands {
             case "stage" -> node(words[1]).step(node(words[1]).snapshots.stage());
             case "crash" -> node(words[1]).crash();
             case "restart" -> restart(node(words[1]));
-            case "begin" -> node(words[1]).openTurn();
-            case "end" -> node(words[1]).closeTurn();
+            case "begin" -> node(words[1]).openIteration();
+            case "end" -> node(words[1]).closeIteration();
             case "stabilize" -> stabilize();
             case "status" -> selected(words.length > 1 ? words[1] : "*").forEach(this::printStatus);
             case "log" -> printLog(node(words[1]));

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/** Hosts one core and its disk. Executes effects after each step, or after each explicit turn. */
+/** Hosts one core and its disk. Executes effects after each step, or after each explicit iteration. */
 final class TraceNode {
     final ReplicaId self;
     final TraceDisk disk;
@@ -27,7 +27,7 @@ final class TraceNode {
     private RaftCore core;
     final TraceSnapshots snapshots;
     private boolean isDown;
-    private boolean isTurnOpen;
+    private boolean isIterationOpen;
 
     TraceNode(
             ReplicaId self,
@@ -67,7 +67,7 @@ final class TraceNode {
 
     void crash() {
         isDown = true;
-        isTurnOpen = false;
+        isIterationOpen = false;
         disk.loseUnfinished();
         effects.clear();
         reads.clear();
@@ -96,13 +96,13 @@ final class TraceNode {
         return core;
     }
 
-    /** Batches the following steps into one turn. */
-    void openTurn() {
-        isTurnOpen = true;
+    /** Batches the following steps into one iteration. */
+    void openIteration() {
+        isIterationOpen = true;
     }
 
-    void closeTurn() {
-        isTurnOpen = false;
+    void closeIteration() {
+        isIterationOpen = false;
         executeEffects();
     }
 
@@ -111,7 +111,7 @@ final class TraceNode {
             return;
         }
         core.step(input, effects);
-        if (!isTurnOpen) {
+        if (!isIterationOpen) {
             executeEffects();
         }
     }

@@ -57,7 +57,7 @@ class DurabilityTrackerTest {
     }
 
     @Test
-    void aWriteGrowsUntilTheTurnEnds() {
+    void aWriteGrowsUntilTheIterationEnds() {
         long seq = write(11, 5);
         tracker.trackWrite(seq, 13, 6);
         assertEquals(4, tracker.oldestAgeTicks(9), "age counts from the first call");

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ class BlockingIoTest {
 
     /** Queues a read that requeues itself if rejected. */
     private void waitToRead(int group) {
-        reads.whenAvailable(new GroupId(group), () -> {
+        reads.whenAvailable(new RaftGroupId(group), () -> {
             called.add(group + " called");
             if (!read("" + group)) {
                 waitToRead(group);

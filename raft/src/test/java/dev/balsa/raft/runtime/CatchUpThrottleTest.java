@@ -3,7 +3,7 @@ package dev.balsa.raft.runtime;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.membership.Configuration;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class CatchUpThrottleTest {
 
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
     private static final RaftSettings SMALL = new RaftSettings(2, 20, 40, 2, 6, 0, 256, 1024, 8 << 20, 256);
     private static final String RECORD = "x".repeat(100);
 
@@ -21,7 +21,7 @@ class CatchUpThrottleTest {
         long bytes = -1;
 
         @Override
-        public boolean appliesTo(GroupId group, ReplicaId learner) {
+        public boolean appliesTo(RaftGroupId group, ReplicaId learner) {
             return true;
         }
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.log.DiskState;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests replicas with full or corrupt disks. */
 class DiskStateTest {
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
     private static final DiskState FULL = new DiskState(DiskState.Capacity.FULL, false, false);
     private static final DiskState CONGESTED = new DiskState(DiskState.Capacity.CONGESTED, false, false);
     private static final DiskState CORRUPT = new DiskState(DiskState.Capacity.AVAILABLE, true, false);

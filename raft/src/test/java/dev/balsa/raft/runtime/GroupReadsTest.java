@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests segment reads for lagging peers and for listeners that replay the log. */
 class GroupReadsTest {
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
     private static final int ENTRIES = 300;
 
     /** Small requests and a small cache, so that a slight lag forces segment reads. */
@@ -65,7 +65,7 @@ class GroupReadsTest {
         assertTrue(leader.store.log(GROUP).reads() > readsBefore, "it was read from segments");
     }
 
-    /** Entries already committed by the others become durable and stored between two turns. */
+    /** Entries already committed by the others become durable and stored between two iterations. */
     @Test
     void theReplicaThatSyncsLastDeliversFromMemory() {
         TestCluster cluster = cluster(11);

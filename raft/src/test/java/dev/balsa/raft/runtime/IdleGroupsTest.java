@@ -2,18 +2,18 @@ package dev.balsa.raft.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import org.junit.jupiter.api.Test;
 
 /** Tests that idle groups skip ticks without missing timeouts. */
 class IdleGroupsTest {
-    private static final GroupId FIRST = new GroupId(1);
-    private static final GroupId LAST = new GroupId(3);
+    private static final RaftGroupId FIRST = new RaftGroupId(1);
+    private static final RaftGroupId LAST = new RaftGroupId(3);
     private static final int TICK_MS = (int) (HostSettings.DEFAULT.tickNanos() / TestCluster.MS);
 
     private final TestCluster cluster = TestCluster.ofThree(7, 3);
 
-    private TestListener idleFollower(GroupId group) {
+    private TestListener idleFollower(RaftGroupId group) {
         TestCluster.Broker leader = cluster.awaitLeader(group);
         TestListener follower = cluster.brokers.stream()
                 .filter(broker -> broker != leader)

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
@@ -128,16 +128,16 @@ class LoopDriverTest {
     }
 
     private MultiRaftHost host(HostSettings settings, Journal journal, HostFailureListener failures) {
-        HostPorts ports = new HostPorts(
+        HostDependencies dependencies = new HostDependencies(
                 journal.store, NO_PEERS, System::nanoTime, group -> new Random(1), Runnable::run, failures);
-        return isShared ? MultiRaftHost.sharing(shared, settings, ports) : MultiRaftHost.threaded(settings, ports);
+        return isShared ? MultiRaftHost.sharing(shared, settings, dependencies) : MultiRaftHost.threaded(settings, dependencies);
     }
 
     private static RaftGroup start(MultiRaftHost host, Journal journal, Counter counter) {
         ReplicaId self = new ReplicaId(1, new UUID(1, 1));
         GroupLog log = journal.store
                 .create(List.of(new GroupDescriptor(
-                        new GroupId(3), "t", new UUID(7, 7), 0, self, Configuration.ofVoters(List.of(self)))))
+                        new RaftGroupId(3), "t", new UUID(7, 7), 0, self, Configuration.ofVoters(List.of(self)))))
                 .getFirst();
         return host.start(log, RaftSettings.DEFAULT, new TestEntries(), 0, handle -> counter);
     }
@@ -158,20 +158,20 @@ class LoopDriverTest {
             MultiRaftHost host = host(SETTINGS, journal, cause -> {});
             RaftGroup group = start(host, journal, new Counter());
             AtomicInteger ran = new AtomicInteger();
-            int moreThanATurn = 2 * SETTINGS.maxTurnEvents();
+            int moreThanAnIteration = 2 * SETTINGS.maxIterationEvents();
             group.execute(() -> {
-                for (int i = 0; i < moreThanATurn; i++) {
+                for (int i = 0; i < moreThanAnIteration; i++) {
                     group.execute(ran::incrementAndGet);
                 }
                 host.close();
             });
             host.close();
-            assertEquals(moreThanATurn, ran.get());
+            assertEquals(moreThanAnIteration, ran.get());
 
             shared.close();
             group.execute(ran::incrementAndGet);
             host.close();
-            assertEquals(moreThanATurn, ran.get());
+            assertEquals(moreThanAnIteration, ran.get());
         }
     }
 
@@ -195,7 +195,7 @@ class LoopDriverTest {
             }
             assertTrue(counter.committed.await(20, TimeUnit.SECONDS), counter.committed.getCount() + " are missing");
             assertEquals(THREADS * PER_THREAD, counter.completed.get());
-            assertThrows(IllegalStateException.class, () -> host.turn(0));
+            assertThrows(IllegalStateException.class, () -> host.iterate(0));
             host.close();
             assertEquals(0, counter.isDeposed.getCount(), "close resigns leadership");
             assertNull(failure.get());

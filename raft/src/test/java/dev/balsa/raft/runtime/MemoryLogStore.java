@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
@@ -213,7 +213,7 @@ final class MemoryLogStore implements LogStore, LogJournal {
         }
     }
 
-    private final Map<GroupId, Log> logs = new TreeMap<>();
+    private final Map<RaftGroupId, Log> logs = new TreeMap<>();
     private final List<Writer> writers = new ArrayList<>();
     private boolean isStoring = true;
 
@@ -231,7 +231,7 @@ final class MemoryLogStore implements LogStore, LogJournal {
     }
 
     @Override
-    public synchronized void drop(GroupId group) {
+    public synchronized void drop(RaftGroupId group) {
         logs.remove(group);
     }
 
@@ -257,7 +257,7 @@ final class MemoryLogStore implements LogStore, LogJournal {
         sync();
     }
 
-    synchronized Log log(GroupId group) {
+    synchronized Log log(RaftGroupId group) {
         Log log = logs.get(group);
         if (log == null) {
             throw new IllegalArgumentException("no " + group + " on this disk");
@@ -266,7 +266,7 @@ final class MemoryLogStore implements LogStore, LogJournal {
     }
 
     /** Simulates retention by deleting entries up to this index. */
-    synchronized void removeUpTo(GroupId group, long index) {
+    synchronized void removeUpTo(RaftGroupId group, long index) {
         Log log = log(group);
         SnapshotMetadata snapshot = log.removeUpTo(index, new byte[] {7});
         writers.getLast().listener.onLogStartAdvanced(log, snapshot);

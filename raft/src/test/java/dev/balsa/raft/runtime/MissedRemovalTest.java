@@ -2,7 +2,7 @@ package dev.balsa.raft.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
 import java.util.List;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /** A voter that was removed while it was down is unknown to the leader, and still takes itself for a member. */
 class MissedRemovalTest {
 
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
 
     private final TestCluster cluster = TestCluster.ofThree(1, 1);
     private final TestCluster.Broker leader = cluster.awaitLeader(GROUP);

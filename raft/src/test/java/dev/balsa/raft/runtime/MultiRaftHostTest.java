@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RejectReason;
@@ -25,17 +25,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Three brokers, several groups, one thread, virtual time. */
+/** Three brokers, several groups, one thread, simulated time. */
 class MultiRaftHostTest {
     private static final int GROUPS = 5;
-    private static final GroupId FIRST = new GroupId(1);
+    private static final RaftGroupId FIRST = new RaftGroupId(1);
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void everyGroupElectsAndReplicates(long seed) {
         TestCluster cluster = TestCluster.ofThree(seed, GROUPS);
         for (long id = 1; id <= GROUPS; id++) {
-            GroupId group = new GroupId(id);
+            RaftGroupId group = new RaftGroupId(id);
             TestCluster.Broker leader = cluster.awaitLeader(group);
             cluster.propose(leader, group, 1, "a" + id, "b" + id);
             cluster.propose(leader, group, 2, "c" + id);
@@ -43,7 +43,7 @@ class MultiRaftHostTest {
         cluster.run(300);
         for (TestCluster.Broker broker : cluster.brokers) {
             for (long id = 1; id <= GROUPS; id++) {
-                TestListener listener = broker.listener(new GroupId(id));
+                TestListener listener = broker.listener(new RaftGroupId(id));
                 assertEquals(List.of("a" + id, "b" + id, "c" + id), listener.texts());
                 assertEquals(listener.appliedIndex, listener.durableIndex);
             }
@@ -54,10 +54,10 @@ class MultiRaftHostTest {
     @ValueSource(longs = {1, 2, 3, 4})
     void acknowledgedEntriesSurviveTheRestartOfEveryBroker(long seed) {
         TestCluster cluster = TestCluster.ofThree(seed, GROUPS);
-        Map<GroupId, List<String>> acknowledged = new HashMap<>();
+        Map<RaftGroupId, List<String>> acknowledged = new HashMap<>();
         for (int round = 0; round < 3; round++) {
             for (long id = 1; id <= GROUPS; id++) {
-                GroupId group = new GroupId(id);
+                RaftGroupId group = new RaftGroupId(id);
                 TestCluster.Broker leader = cluster.awaitLeader(group);
                 String text = "round " + round + " of " + id;
                 cluster.propose(leader, group, round, text);
@@ -99,13 +99,13 @@ class MultiRaftHostTest {
     void aKilledLeaderIsReplacedInAFractionOfTheElectionTimeout(long seed) {
         TestCluster cluster = TestCluster.ofThree(seed, GROUPS);
         for (long id = 1; id <= GROUPS; id++) {
-            cluster.awaitLeader(new GroupId(id));
+            cluster.awaitLeader(new RaftGroupId(id));
         }
         TestCluster.Broker victim = cluster.awaitLeader(FIRST);
         long killedAt = cluster.nowNanos;
         cluster.kill(victim);
         for (long id = 1; id <= GROUPS; id++) {
-            assertNotEquals(victim.id, cluster.awaitLeader(new GroupId(id)).id);
+            assertNotEquals(victim.id, cluster.awaitLeader(new RaftGroupId(id)).id);
         }
         long tookMs = (cluster.nowNanos - killedAt) / TestCluster.MS;
         assertTrue(tookMs < 900, "took " + tookMs + " ms with seed " + seed);
@@ -116,7 +116,7 @@ class MultiRaftHostTest {
         int groups = 40;
         TestCluster cluster = TestCluster.ofThree(5, groups);
         for (long id = 1; id <= groups; id++) {
-            cluster.awaitLeader(new GroupId(id));
+            cluster.awaitLeader(new RaftGroupId(id));
         }
         cluster.run(500);
         cluster.brokers.forEach(broker -> broker.sent.clear());
@@ -154,8 +154,8 @@ class MultiRaftHostTest {
                 usual.loops(),
                 usual.tickNanos(),
                 usual.maxCatchUpTicks(),
-                usual.maxTurnEvents(),
-                usual.maxTurnNanos(),
+                usual.maxIterationEvents(),
+                usual.maxIterationNanos(),
                 usual.mailboxBytes(),
                 usual.maxBlockingTasks(),
                 usual.deliveryBytes(),
@@ -313,7 +313,7 @@ class MultiRaftHostTest {
         TestListener listener = leader.listener(FIRST);
         int term = listener.group.status().term();
         listener.calls.clear();
-        // Both in one turn: the core merges their effects.
+        // Both in one iteration: the core merges their effects.
         cluster.propose(leader, FIRST, 5, "orphan");
         leader.running()
                 .onMessages(List.of(new GroupMessage(
@@ -321,12 +321,12 @@ class MultiRaftHostTest {
                         cluster.brokers.get(leader.id % 3).replica,
                         leader.replica,
                         new RaftMessage.HeartbeatResponse(term + 1, 1, 0))));
-        leader.running().turn(cluster.nowNanos);
+        leader.running().iterate(cluster.nowNanos);
         assertEquals(List.of("proposed 5", "role FOLLOWER " + (term + 1)), listener.calls);
     }
 
     @Test
-    void listenerProposalsGetResultInSameTurn() {
+    void listenerProposalsGetResultInSameIteration() {
         TestCluster cluster = TestCluster.ofThree(14, 1);
         TestCluster.Broker leader = cluster.awaitLeader(FIRST);
         TestListener listener = leader.listener(FIRST);
@@ -344,7 +344,7 @@ class MultiRaftHostTest {
     void aListenerThatThrowsHaltsItsGroupOnly() {
         TestCluster cluster = TestCluster.ofThree(15, 2);
         TestCluster.Broker leader = cluster.awaitLeader(FIRST);
-        cluster.awaitLeader(new GroupId(2));
+        cluster.awaitLeader(new RaftGroupId(2));
         TestListener listener = leader.listener(FIRST);
         listener.onCommitted = () -> {
             throw new IllegalStateException("injected failure");
@@ -352,7 +352,7 @@ class MultiRaftHostTest {
         cluster.propose(leader, FIRST, 1, "poison");
         cluster.runUntil("the halt", 500, () -> listener.haltReason != null);
         assertEquals(Role.HALTED, listener.group.status().role());
-        assertNull(leader.listener(new GroupId(2)).haltReason);
+        assertNull(leader.listener(new RaftGroupId(2)).haltReason);
         assertTrue(leader.failures.isEmpty());
         TestCluster.Broker next = cluster.awaitLeader(FIRST);
         assertNotEquals(leader.id, next.id);
@@ -383,7 +383,7 @@ class MultiRaftHostTest {
                         new GroupMessage(
                                 FIRST, sender, otherIncarnation, new RaftMessage.RequestVote(50, 100, 40, false)),
                         new GroupMessage(
-                                new GroupId(999),
+                                new RaftGroupId(999),
                                 sender,
                                 broker.replica,
                                 new RaftMessage.RequestVote(50, 100, 40, false))));

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.core.TransferFailure;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests event loops that have more work than CPU time. */
 class OverloadTest {
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
 
     /** Five heartbeats per election timeout, as for the partitions of a broker. */
     private static final RaftSettings RAFT = new RaftSettings(4, 20, 40, 2, 6, 0, 1 << 20, 4 << 20, 8 << 20, 256 << 10);
@@ -108,7 +108,7 @@ class OverloadTest {
 
     private void writeToAllWithoutEnoughCpu(int groups) {
         cluster.nanosPerMessage = 2 * MS / 5;
-        for (GroupId group : leader.listeners.keySet()) {
+        for (RaftGroupId group : leader.listeners.keySet()) {
             Broker current = cluster.awaitLeader(group);
             occupy(current, 1, 2 * MS);
             cluster.propose(current, group, 1, "a");
@@ -143,9 +143,9 @@ class OverloadTest {
         List<Role> roles = new ArrayList<>();
         CompletableFuture<Void> scan =
                 host.scan(host.groups(), group -> roles.add(group.status().role()));
-        host.turn(cluster.nowNanos);
+        host.iterate(cluster.nowNanos);
         CompletableFuture<Void> later = host.probeLoops();
-        host.turn(cluster.nowNanos);
+        host.iterate(cluster.nowNanos);
         assertTrue(later.isDone());
         assertFalse(scan.isDone());
 

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.ChangeRejectReason;
 import dev.balsa.raft.core.PeerStatus;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that reads, leadership transfers and membership changes on a host complete exactly once. */
 class PendingCallsTest {
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
 
     private final TestCluster cluster = TestCluster.ofThree(1, 1);
     private final List<String> results = new ArrayList<>();

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
@@ -26,10 +26,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests groups that share liveness sessions. The simulator has one group, whose sessions end with it. */
 class QuiescenceTest {
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
 
     private TestCluster cluster = new TestCluster(0, 0, HostSettings.DEFAULT, RaftSettings.DEFAULT);
-    private List<GroupId> groups = List.of();
+    private List<RaftGroupId> groups = List.of();
 
     /** Broker 1 leads every group, so that the others keep a session alive whatever happens to one of them. */
     private Broker start(long seed, int groupCount) {
@@ -43,7 +43,7 @@ class QuiescenceTest {
         cluster.preferredLeader = 1;
         cluster.createGroups(groupCount);
         cluster.brokers.forEach(cluster::boot);
-        groups = LongStream.rangeClosed(1, groupCount).mapToObj(GroupId::new).toList();
+        groups = LongStream.rangeClosed(1, groupCount).mapToObj(RaftGroupId::new).toList();
         awaitQuiescence();
         assertEquals(groupCount, led(broker(1)));
         return broker(1);
@@ -92,7 +92,7 @@ class QuiescenceTest {
                 .toList();
     }
 
-    private boolean serves(Broker broker, GroupId group) {
+    private boolean serves(Broker broker, RaftGroupId group) {
         return broker.listener(group).group.mayServeReads(cluster.nowNanos);
     }
 
@@ -109,7 +109,7 @@ class QuiescenceTest {
         return stats.inSyncVoters();
     }
 
-    private void awaitSuccessor(Broker leader, GroupId group, int maxMs) {
+    private void awaitSuccessor(Broker leader, RaftGroupId group, int maxMs) {
         cluster.runUntil(
                 "another leader serves " + group,
                 maxMs,
@@ -240,9 +240,9 @@ class QuiescenceTest {
     @Test
     void electionsArePacedAndWaitingClientsGoFirst() {
         Broker leader = start(8, 2_000);
-        GroupId consumed = new GroupId(1_500);
-        GroupId requested = new GroupId(1_400);
-        GroupId active = new GroupId(1_300);
+        RaftGroupId consumed = new RaftGroupId(1_500);
+        RaftGroupId requested = new RaftGroupId(1_400);
+        RaftGroupId active = new RaftGroupId(1_300);
         leader.running().prioritize(consumed);
         cluster.propose(leader, active, 1, "a");
         cluster.run(100);
@@ -428,7 +428,7 @@ class QuiescenceTest {
                 for (int ms = random.nextInt(3_000); ms > 0; ms -= 5) {
                     cluster.run(5);
                     maybeWrite(random);
-                    for (GroupId group : groups) {
+                    for (RaftGroupId group : groups) {
                         checkLease(group, seed);
                     }
                 }
@@ -456,14 +456,14 @@ class QuiescenceTest {
     }
 
     private void maybeWrite(Random random) {
-        GroupId group = groups.get(random.nextInt(groups.size()));
+        RaftGroupId group = groups.get(random.nextInt(groups.size()));
         Broker leader = random.nextInt(200) == 0 ? cluster.leader(group) : null;
         if (leader != null) {
             cluster.propose(leader, group, 1, "a");
         }
     }
 
-    private void checkLease(GroupId group, long seed) {
+    private void checkLease(RaftGroupId group, long seed) {
         for (Broker holder : cluster.brokers) {
             if (!serves(holder, group)) {
                 continue;

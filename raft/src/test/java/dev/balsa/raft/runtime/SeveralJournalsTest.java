@@ -3,7 +3,7 @@ package dev.balsa.raft.runtime;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.membership.Configuration;
@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 
 /** One loop, two groups, each on a disk of its own. */
 class SeveralJournalsTest {
-    private static final GroupId QUICK = new GroupId(1);
-    private static final GroupId SLOW = new GroupId(2);
+    private static final RaftGroupId QUICK = new RaftGroupId(1);
+    private static final RaftGroupId SLOW = new RaftGroupId(2);
 
     /** Two disks as one store. */
     private static final class TwoDisks implements LogStore {
@@ -39,7 +39,7 @@ class SeveralJournalsTest {
         }
 
         @Override
-        public void drop(GroupId group) {
+        public void drop(RaftGroupId group) {
             throw new UnsupportedOperationException("kept");
         }
 
@@ -62,7 +62,7 @@ class SeveralJournalsTest {
 
     private final TwoDisks disks = new TwoDisks();
     private final List<String> failures = new ArrayList<>();
-    private final Map<GroupId, TestListener> listeners = new TreeMap<>();
+    private final Map<RaftGroupId, TestListener> listeners = new TreeMap<>();
     private MultiRaftHost host;
     private long nowNanos = 1_000 * TestCluster.MS;
 
@@ -83,7 +83,7 @@ class SeveralJournalsTest {
         };
         host = MultiRaftHost.stepped(
                 HostSettings.DEFAULT.withLoops(1),
-                new HostPorts(
+                new HostDependencies(
                         disks,
                         noPeers,
                         () -> nowNanos,
@@ -98,20 +98,20 @@ class SeveralJournalsTest {
             });
         }
         for (int i = 0; i < 5_000; i++) {
-            turn();
+            iterate();
             disks.quick.sync();
             disks.slow.sync();
         }
     }
 
-    private void turn() {
+    private void iterate() {
         nowNanos += TestCluster.MS;
-        for (int i = 0; i < 100 && host.turn(nowNanos); i++) {
+        for (int i = 0; i < 100 && host.iterate(nowNanos); i++) {
             assertTrue(i < 99, "the event loop does not become idle");
         }
     }
 
-    private TestListener listener(GroupId group) {
+    private TestListener listener(RaftGroupId group) {
         TestListener listener = listeners.get(group);
         if (listener == null) {
             throw new IllegalStateException(group + " does not run");
@@ -119,10 +119,10 @@ class SeveralJournalsTest {
         return listener;
     }
 
-    private void propose(GroupId group, String text) {
+    private void propose(RaftGroupId group, String text) {
         RaftGroup handle = listener(group).group;
         handle.execute(() -> handle.propose(1, List.of(new TestEntries.Text(text))));
-        turn();
+        iterate();
     }
 
     @Test
@@ -130,11 +130,11 @@ class SeveralJournalsTest {
         propose(SLOW, "slow");
         propose(QUICK, "quick");
         disks.quick.sync();
-        turn();
+        iterate();
         assertEquals(List.of("quick"), listener(QUICK).texts());
         assertEquals(List.of(), listener(SLOW).texts(), "acknowledged by the sync of another disk");
         disks.slow.sync();
-        turn();
+        iterate();
         assertEquals(List.of("slow"), listener(SLOW).texts());
         assertEquals(List.of(), failures);
     }
@@ -143,13 +143,13 @@ class SeveralJournalsTest {
     void diskFailureHaltsGroupsOnAllDisks() {
         propose(QUICK, "before");
         disks.quick.sync();
-        turn();
+        iterate();
         disks.slow.fail("Input/output error");
-        turn();
+        iterate();
         assertEquals(List.of("Input/output error"), failures);
         propose(QUICK, "after");
         disks.quick.sync();
-        turn();
+        iterate();
         assertEquals(List.of("before"), listener(QUICK).texts(), "all groups have halted");
     }
 }

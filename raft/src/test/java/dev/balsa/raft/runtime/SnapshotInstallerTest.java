@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests InstallSnapshot end to end, with and without application state. */
 class SnapshotInstallerTest {
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
 
     /** 64-byte chunks, so that a snapshot needs several. */
     private static final RaftSettings SMALL = new RaftSettings(2, 20, 40, 2, 6, 0, 64, 256, 8 << 20, 64);

@@ -1,6 +1,6 @@
 package dev.balsa.raft.runtime;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.ChangeRejectReason;
 import dev.balsa.raft.core.RaftSettings;
@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Runs real hosts on one thread in virtual time. The clock advances by a millisecond when all brokers are idle. */
+/** Runs real hosts on one thread in simulated time. The clock advances by a millisecond when all brokers are idle. */
 final class TestCluster {
     static final long MS = 1_000_000L;
     private static final long NETWORK_MS = 1;
@@ -30,8 +30,8 @@ final class TestCluster {
         final int id;
         final ReplicaId replica;
         final MemoryLogStore store = new MemoryLogStore();
-        final Map<GroupId, TestListener> listeners = new TreeMap<>();
-        final Map<GroupId, TestSnapshots> snapshots = new TreeMap<>();
+        final Map<RaftGroupId, TestListener> listeners = new TreeMap<>();
+        final Map<RaftGroupId, TestSnapshots> snapshots = new TreeMap<>();
         final List<String> failures = new ArrayList<>();
         final Queue<Runnable> blockingIo = new ArrayDeque<>();
         final List<Frame> sent = new ArrayList<>();
@@ -60,7 +60,7 @@ final class TestCluster {
             return present;
         }
 
-        TestListener listener(GroupId group) {
+        TestListener listener(RaftGroupId group) {
             TestListener listener = listeners.get(group);
             if (listener == null) {
                 throw new IllegalStateException(group + " does not run on broker " + id);
@@ -69,7 +69,7 @@ final class TestCluster {
         }
     }
 
-    /** The messages one turn sent to one broker. */
+    /** The messages one iteration sent to one broker. */
     record Frame(long atNanos, int from, int to, List<GroupMessage> messages) {}
 
     private final long seed;
@@ -116,7 +116,7 @@ final class TestCluster {
         for (Broker broker : brokers) {
             for (long id = 1; id <= count; id++) {
                 broker.store.create(List.of(
-                        new GroupDescriptor(new GroupId(id), "t", new UUID(7, id), 0, broker.replica, configuration)));
+                        new GroupDescriptor(new RaftGroupId(id), "t", new UUID(7, id), 0, broker.replica, configuration)));
             }
         }
     }
@@ -125,7 +125,7 @@ final class TestCluster {
         broker.starts++;
         broker.blockingIo.clear();
         broker.listeners.clear();
-        HostPorts ports = new HostPorts(
+        HostDependencies dependencies = new HostDependencies(
                 broker.store,
                 new TestTransport(broker),
                 () -> nowNanos + broker.busyNanos,
@@ -133,7 +133,7 @@ final class TestCluster {
                 broker.blockingIo::add,
                 broker.failures::add,
                 throttle);
-        MultiRaftHost host = MultiRaftHost.stepped(settings, ports);
+        MultiRaftHost host = MultiRaftHost.stepped(settings, dependencies);
         broker.host = host;
         if (quiesces) {
             host.enableQuiescence();
@@ -192,7 +192,7 @@ final class TestCluster {
     }
 
     @Nullable
-    Broker leader(GroupId group) {
+    Broker leader(RaftGroupId group) {
         Broker found = null;
         int term = -1;
         for (Broker broker : brokers) {
@@ -207,7 +207,7 @@ final class TestCluster {
         return found;
     }
 
-    Broker awaitLeader(GroupId group) {
+    Broker awaitLeader(RaftGroupId group) {
         runUntil("a leader of " + group + " that serves", 10_000, () -> {
             Broker leader = leader(group);
             return leader != null && leader.listener(group).group.mayServeReads(nowNanos);
@@ -219,7 +219,7 @@ final class TestCluster {
         return leader;
     }
 
-    void propose(Broker broker, GroupId group, long token, String... texts) {
+    void propose(Broker broker, RaftGroupId group, long token, String... texts) {
         List<TestEntries.Text> proposals =
                 List.of(texts).stream().map(TestEntries.Text::new).toList();
         RaftGroup handle = broker.listener(group).group;
@@ -227,7 +227,7 @@ final class TestCluster {
     }
 
     /** Commits a membership change. */
-    void changeMembership(Broker leader, GroupId group, Configuration configuration) {
+    void changeMembership(Broker leader, RaftGroupId group, Configuration configuration) {
         AtomicBoolean isCommitted = new AtomicBoolean();
         RaftGroup handle = leader.listener(group).group;
         handle.execute(() -> handle.changeMembership(configuration, new ChangeCallback() {
@@ -248,7 +248,7 @@ final class TestCluster {
     private void runUntilIdle(Broker broker) {
         MultiRaftHost host = broker.running();
         for (int i = 0; i < 100; i++) {
-            boolean hasMoreWork = host.turn(nowNanos + broker.busyNanos);
+            boolean hasMoreWork = host.iterate(nowNanos + broker.busyNanos);
             for (Runnable read = nextBlockingTask(broker); read != null; read = nextBlockingTask(broker)) {
                 read.run();
                 hasMoreWork = true;

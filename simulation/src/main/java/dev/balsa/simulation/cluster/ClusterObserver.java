@@ -13,9 +13,9 @@ public interface ClusterObserver {
     /**
      * One event loop iteration of a node, after stepping its inputs.
      *
-     * @param write the turn's write, already in the node's log but not yet on disk
+     * @param write the iteration's write, already in the node's log but not yet on disk
      */
-    record Turn(
+    record Iteration(
             SimNode node,
             RaftStatus before,
             RaftStatus after,
@@ -27,10 +27,10 @@ public interface ClusterObserver {
     /** A process crashed. Called after its disk has reached the post-crash state. */
     default void onCrashed(SimNode node) {}
 
-    /** Before the write of a turn changes {@link SimNode#log}. */
+    /** Before the write of an iteration changes {@link SimNode#log}. */
     default void onWrite(SimNode node, RaftStatus before, RaftStatus after, Persist write) {}
 
-    default void onTurn(Turn turn) {}
+    default void onIteration(Iteration iteration) {}
 
     /** The node is sending a message. */
     default void onSend(SimNode node, Effects.Send send) {}

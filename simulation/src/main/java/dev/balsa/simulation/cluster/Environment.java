@@ -59,10 +59,10 @@ public record Environment(
             double failedReads) {}
 
     /**
-     * @param turnDelayMaxUs maximum delay before an input is processed
-     * @param maxInputsPerTurn maximum inputs stepped before their effects are executed
+     * @param iterationDelayMaxUs maximum delay before an input is processed
+     * @param maxInputsPerIteration maximum inputs stepped before their effects are executed
      */
-    public record Host(long turnDelayMaxUs, int maxInputsPerTurn) {}
+    public record Host(long iterationDelayMaxUs, int maxInputsPerIteration) {}
 
     /** @param maxBatch proposals in one {@code Propose} */
     public record Clients(
@@ -114,7 +114,7 @@ public record Environment(
 
     /** Timeouts are short to provoke competing elections, but long enough for an election to finish. */
     private static RaftSettings drawSettings(Randomness random, Network network, Disk disk, Host host) {
-        long electionUs = 2 * (network.latencyMaxUs() + disk.fsyncMaxUs() + 2 * host.turnDelayMaxUs());
+        long electionUs = 2 * (network.latencyMaxUs() + disk.fsyncMaxUs() + 2 * host.iterationDelayMaxUs());
         int shortest = (int) (6 * electionUs / TICK_US) + 1;
         int electionMin = Math.max(shortest, random.pick(List.of(5, 10, 20, 30)));
         return new RaftSettings(

@@ -1,6 +1,6 @@
 package dev.balsa.simulation.cluster;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.Input;
@@ -26,7 +26,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated host and its process. Batches inputs into turns and executes their effects like the production runtime.
+ * A simulated host and its process. Batches inputs into iterations and executes their effects like the production runtime.
  * The process can crash, pause and restart.
  */
 public final class SimNode implements SimDisk.Owner {
@@ -34,7 +34,7 @@ public final class SimNode implements SimDisk.Owner {
     private static final int MAX_INBOX = 2_000;
 
     private static final int MAX_TICKS_AFTER_PAUSE = 5;
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
 
     public enum State {
         RUNNING,
@@ -71,7 +71,7 @@ public final class SimNode implements SimDisk.Owner {
     private int process;
 
     private double clockRate;
-    private boolean turnIsDue;
+    private boolean iterationIsDue;
     private boolean diskFailed;
     private int missedTicks;
     private LogImage log;
@@ -117,7 +117,7 @@ public final class SimNode implements SimDisk.Owner {
         return process;
     }
 
-    /** The core's status after its last turn. Valid only while {@link #isUp}. */
+    /** The core's status after its last iteration. Valid only while {@link #isUp}. */
     public RaftStatus status() {
         if (status == null) {
             throw new IllegalStateException("n" + number + " has not been started");
@@ -158,7 +158,7 @@ public final class SimNode implements SimDisk.Owner {
         missedTicks = 0;
         inbox.clear();
         effects.clear();
-        turnIsDue = false;
+        iterationIsDue = false;
         log = disk.log().copy();
         stateMachine.recover();
         if (process > 1 && log.lastIndex() == 0) {
@@ -192,7 +192,7 @@ public final class SimNode implements SimDisk.Owner {
                 GROUP,
                 id,
                 settings.livenessTimeouts(),
-                () -> step(Objects.requireNonNull(core), new Input.Turn()));
+                () -> step(Objects.requireNonNull(core), new Input.Permit()));
         member.start(context.quiesces());
         try {
             return new RaftCore(
@@ -253,7 +253,7 @@ public final class SimNode implements SimDisk.Owner {
             offer(new Input.Tick());
         }
         missedTicks = 0;
-        scheduleTurn();
+        scheduleIteration();
     }
 
     /** @param factor the node's ticks take this many times as long */
@@ -288,7 +288,7 @@ public final class SimNode implements SimDisk.Owner {
     private void enqueue(Arrival arrival) {
         if (isUp()) {
             inbox.add(arrival);
-            scheduleTurn();
+            scheduleIteration();
         }
     }
 
@@ -343,31 +343,31 @@ public final class SimNode implements SimDisk.Owner {
         return snapshots.install(snapshot);
     }
 
-    // ---- turns --------------------------------------------------------------------------------------------------
+    // ---- iterations --------------------------------------------------------------------------------------------------
 
-    private void scheduleTurn() {
-        if (turnIsDue || state != State.RUNNING) {
+    private void scheduleIteration() {
+        if (iterationIsDue || state != State.RUNNING) {
             return;
         }
-        turnIsDue = true;
+        iterationIsDue = true;
         int scheduledBy = process;
-        long delayUs = random.chance(0.5) ? 0 : random.between(0, config.turnDelayMaxUs());
+        long delayUs = random.chance(0.5) ? 0 : random.between(0, config.iterationDelayMaxUs());
         context.queue().in(delayUs, () -> {
             if (scheduledBy == process) {
-                turnIsDue = false;
-                turn();
+                iterationIsDue = false;
+                iterate();
             }
         });
     }
 
-    private void turn() {
+    private void iterate() {
         RaftCore running = core;
         if (state != State.RUNNING || running == null) {
             return;
         }
-        int inputs = Math.min(inbox.size(), random.between(1, config.maxInputsPerTurn()));
+        int inputs = Math.min(inbox.size(), random.between(1, config.maxInputsPerIteration()));
         if (inputs > 1) {
-            context.reached(RareState.SEVERAL_INPUTS_IN_ONE_TURN);
+            context.reached(RareState.SEVERAL_INPUTS_IN_ONE_ITERATION);
         }
         RaftStatus before = status();
         for (int i = 0; i < inputs; i++) {
@@ -375,7 +375,7 @@ public final class SimNode implements SimDisk.Owner {
         }
         executeEffects(before, running.status());
         if (!inbox.isEmpty()) {
-            scheduleTurn();
+            scheduleIteration();
         }
     }
 
@@ -437,9 +437,9 @@ public final class SimNode implements SimDisk.Owner {
         if (effects.isRoleChanged()) {
             context.trace().record(number, "role", after.term(), after.role() + " in term " + after.term());
         }
-        ClusterObserver.Turn turn = new ClusterObserver.Turn(this, before, after, write);
+        ClusterObserver.Iteration iteration = new ClusterObserver.Iteration(this, before, after, write);
         for (ClusterObserver observer : context.observers()) {
-            observer.onTurn(turn);
+            observer.onIteration(iteration);
         }
         effects.sends().forEach(this::send);
         effects.reads().forEach(storage::read);

@@ -2,7 +2,7 @@ package dev.balsa.simulation.engine;
 
 import java.util.PriorityQueue;
 
-/** A discrete-event scheduler with virtual time. Simultaneous events run in scheduling order. */
+/** A discrete-event scheduler with simulated time. Simultaneous events run in scheduling order. */
 public final class EventQueue {
     private record Scheduled(long atUs, long order, Runnable action) implements Comparable<Scheduled> {
         @Override

@@ -1,5 +1,5 @@
 /**
- * The deterministic simulation engine: virtual time, random streams and a hashed event trace. Must not read a clock,
+ * The deterministic simulation engine: simulated time, random streams and a hashed event trace. Must not read a clock,
  * start a thread or depend on Raft.
  */
 @NullMarked

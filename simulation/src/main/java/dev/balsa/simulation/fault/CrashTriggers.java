@@ -59,14 +59,14 @@ final class CrashTriggers implements ClusterObserver {
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        boolean isLeader = turn.after().role() == Role.LEADER;
-        boolean wasLeader = turn.before().role() == Role.LEADER;
+    public void onIteration(Iteration iteration) {
+        boolean isLeader = iteration.after().role() == Role.LEADER;
+        boolean wasLeader = iteration.before().role() == Role.LEADER;
         if (isLeader && !wasLeader) {
-            fire(Fault.TriggeredCrash.Trigger.BECOMES_LEADER, turn.node());
+            fire(Fault.TriggeredCrash.Trigger.BECOMES_LEADER, iteration.node());
         }
-        if (isLeader && turn.after().commitIndex() > turn.before().commitIndex()) {
-            fire(Fault.TriggeredCrash.Trigger.COMMITS_AS_LEADER, turn.node());
+        if (isLeader && iteration.after().commitIndex() > iteration.before().commitIndex()) {
+            fire(Fault.TriggeredCrash.Trigger.COMMITS_AS_LEADER, iteration.node());
         }
     }
 
@@ -85,7 +85,7 @@ final class CrashTriggers implements ClusterObserver {
             if (fault.trigger() == trigger) {
                 armed.remove(i);
                 int process = node.process();
-                // Always deferred, because the node is in the middle of a turn.
+                // Always deferred, because the node is in the middle of an iteration.
                 cluster.context().queue().in(fault.delayUs(), () -> crash(fault, node, process));
             }
         }

@@ -18,13 +18,13 @@ final class CommitMonotonic extends Invariant {
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        long before = turn.before().commitIndex();
-        long after = turn.after().commitIndex();
+    public void onIteration(Iteration iteration) {
+        long before = iteration.before().commitIndex();
+        long after = iteration.after().commitIndex();
         if (after < before) {
-            throw violated("n" + turn.node().number() + " decreases its commit index from " + before + " to " + after);
+            throw violated("n" + iteration.node().number() + " decreases its commit index from " + before + " to " + after);
         }
-        check(turn.node(), before, after);
+        check(iteration.node(), before, after);
     }
 
     private void check(SimNode node, long before, long after) {

@@ -19,7 +19,7 @@ import java.util.TreeMap;
  */
 final class CommitNeedsDurableMajority extends Invariant implements CommittedLog.Listener {
     private final SimCluster cluster;
-    /** Each node's configuration before its turn, since a turn may commit first and then change membership. */
+    /** Each node's configuration before its iteration, since an iteration may commit first and then change membership. */
     private final SortedMap<Integer, Configuration> before = new TreeMap<>();
 
     CommitNeedsDurableMajority(SimCluster cluster) {
@@ -53,17 +53,17 @@ final class CommitNeedsDurableMajority extends Invariant implements CommittedLog
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        RaftStatus before = turn.before();
-        RaftStatus after = turn.after();
-        this.before.put(turn.node().number(), after.configuration());
+    public void onIteration(Iteration iteration) {
+        RaftStatus before = iteration.before();
+        RaftStatus after = iteration.after();
+        this.before.put(iteration.node().number(), after.configuration());
         boolean advancedAsLeader = before.role() == Role.LEADER
                 && after.role() == Role.LEADER
                 && before.term() == after.term()
                 && after.commitIndex() > before.commitIndex();
-        if (advancedAsLeader && turn.node().log().termAt(after.commitIndex()) != after.term()) {
-            throw violated("n" + turn.node().number() + " leads term " + after.term() + " and commits up to "
-                    + turn.node().log().get(after.commitIndex()));
+        if (advancedAsLeader && iteration.node().log().termAt(after.commitIndex()) != after.term()) {
+            throw violated("n" + iteration.node().number() + " leads term " + after.term() + " and commits up to "
+                    + iteration.node().log().get(after.commitIndex()));
         }
     }
 }

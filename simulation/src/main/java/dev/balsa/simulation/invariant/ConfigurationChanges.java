@@ -30,16 +30,16 @@ final class ConfigurationChanges extends Invariant {
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        Persist write = turn.write();
+    public void onIteration(Iteration iteration) {
+        Persist write = iteration.write();
         if (write == null) {
             return;
         }
-        checkActiveConfiguration(turn.node(), turn.after());
+        checkActiveConfiguration(iteration.node(), iteration.after());
         for (Entry entry : write.entries()) {
             Configuration next = entry.configuration();
             if (next != null) {
-                checkAppended(turn.node(), entry, next);
+                checkAppended(iteration.node(), entry, next);
             }
         }
     }

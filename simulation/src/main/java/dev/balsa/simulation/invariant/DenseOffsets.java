@@ -19,16 +19,16 @@ final class DenseOffsets extends Invariant implements CommittedLog.Listener {
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        Persist write = turn.write();
+    public void onIteration(Iteration iteration) {
+        Persist write = iteration.write();
         if (write == null) {
             return;
         }
-        LogImage log = turn.node().log();
+        LogImage log = iteration.node().log();
         for (Entry entry : write.entries()) {
             Predecessor before = log.before(entry.index());
             if (before != null) {
-                check(turn.node(), entry, SimEntryFactory.nextOffset(before));
+                check(iteration.node(), entry, SimEntryFactory.nextOffset(before));
             }
         }
     }

@@ -20,22 +20,22 @@ final class ElectionSafety extends Invariant {
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        if (turn.after().role() != Role.LEADER) {
+    public void onIteration(Iteration iteration) {
+        if (iteration.after().role() != Role.LEADER) {
             return;
         }
-        SimNode node = turn.node();
-        boolean isNew = turn.before().role() != Role.LEADER
-                || turn.before().term() != turn.after().term();
-        if (isNew && !isEligible(node, turn.before(), turn.after())) {
+        SimNode node = iteration.node();
+        boolean isNew = iteration.before().role() != Role.LEADER
+                || iteration.before().term() != iteration.after().term();
+        if (isNew && !isEligible(node, iteration.before(), iteration.after())) {
             throw violated("n" + node.number() + " becomes leader of term "
-                    + turn.after().term() + " but is not a voter in "
-                    + turn.after().configuration());
+                    + iteration.after().term() + " but is not a voter in "
+                    + iteration.after().configuration());
         }
         Leader now = new Leader(node.number(), node.process());
-        Leader first = byTerm.putIfAbsent(turn.after().term(), now);
+        Leader first = byTerm.putIfAbsent(iteration.after().term(), now);
         if (first != null && !first.equals(now)) {
-            throw violated("term " + turn.after().term() + " has the leaders " + first + " and " + now);
+            throw violated("term " + iteration.after().term() + " has the leaders " + first + " and " + now);
         }
     }
 

@@ -19,8 +19,8 @@ final class IndexOrder extends Invariant {
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        check(turn.node(), turn.before(), turn.after());
+    public void onIteration(Iteration iteration) {
+        check(iteration.node(), iteration.before(), iteration.after());
     }
 
     /** @param earlier the status when the state machine could last apply entries */

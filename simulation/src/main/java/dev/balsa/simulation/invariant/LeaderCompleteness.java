@@ -23,15 +23,15 @@ final class LeaderCompleteness extends Invariant implements CommittedLog.Listene
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        RaftStatus before = turn.before();
-        RaftStatus after = turn.after();
+    public void onIteration(Iteration iteration) {
+        RaftStatus before = iteration.before();
+        RaftStatus after = iteration.after();
         boolean isNew = after.role() == Role.LEADER && (before.role() != Role.LEADER || before.term() != after.term());
         if (!isNew) {
             return;
         }
         for (SimNode other : cluster.nodes()) {
-            if (other != turn.node() && other.isLeader()) {
+            if (other != iteration.node() && other.isLeader()) {
                 cluster.context().reached(RareState.TWO_LEADERS_OF_DIFFERENT_TERMS);
             }
         }
@@ -40,7 +40,7 @@ final class LeaderCompleteness extends Invariant implements CommittedLog.Listene
             index--;
         }
         if (index > 0) {
-            check(turn.node(), committed.get(index));
+            check(iteration.node(), committed.get(index));
         }
     }
 

@@ -40,16 +40,16 @@ final class LeaseRenewal extends Invariant {
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        SimNode node = turn.node();
-        RaftStatus status = turn.after();
+    public void onIteration(Iteration iteration) {
+        SimNode node = iteration.node();
+        RaftStatus status = iteration.after();
         if (status.role() != Role.LEADER) {
             return;
         }
-        if (turn.before().role() != Role.LEADER || turn.before().term() != status.term()) {
+        if (iteration.before().role() != Role.LEADER || iteration.before().term() != status.term()) {
             onElected(node, status.term());
         }
-        if (node.isQuiescent() && status.quorumTick() > turn.before().quorumTick()) {
+        if (node.isQuiescent() && status.quorumTick() > iteration.before().quorumTick()) {
             context.reached(RareState.LEASE_RENEWED_BY_PING);
             long addressedTick = addressedTicks.getOrDefault(node.number(), -1L);
             if (status.configuration().voters().size() > 1 && status.quorumTick() > addressedTick) {

@@ -27,16 +27,16 @@ final class LogMatching extends Invariant {
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        LogImage log = turn.node().log();
-        if (turn.write() != null) {
-            for (Entry entry : turn.write().entries()) {
-                check(turn.node(), entry, log.termAt(entry.index() - 1));
+    public void onIteration(Iteration iteration) {
+        LogImage log = iteration.node().log();
+        if (iteration.write() != null) {
+            for (Entry entry : iteration.write().entries()) {
+                check(iteration.node(), entry, log.termAt(entry.index() - 1));
             }
         }
-        RaftStatus after = turn.after();
+        RaftStatus after = iteration.after();
         if (after.lastIndex() != log.lastIndex() || after.lastTerm() != log.lastTerm()) {
-            throw violated("n" + turn.node().number() + " reports that its log ends at "
+            throw violated("n" + iteration.node().number() + " reports that its log ends at "
                     + new EntryId(after.lastIndex(), after.lastTerm()) + " but it wrote "
                     + new EntryId(log.lastIndex(), log.lastTerm()));
         }

@@ -34,12 +34,12 @@ final class LogStart extends Invariant {
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        check(turn.node());
-        if (turn.after().baseIndex() > turn.after().commitIndex()) {
+    public void onIteration(Iteration iteration) {
+        check(iteration.node());
+        if (iteration.after().baseIndex() > iteration.after().commitIndex()) {
             throw violated(
-                    "n" + turn.node().number() + " has log base " + turn.after().baseIndex()
-                            + " and has committed up to " + turn.after().commitIndex());
+                    "n" + iteration.node().number() + " has log base " + iteration.after().baseIndex()
+                            + " and has committed up to " + iteration.after().commitIndex());
         }
     }
 

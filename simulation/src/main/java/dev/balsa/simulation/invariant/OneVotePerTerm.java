@@ -31,10 +31,10 @@ final class OneVotePerTerm extends Invariant {
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        if (turn.after().role() == Role.LEADER && turn.before().role() != Role.LEADER) {
-            recordVote(turn.node(), turn.after().term(), turn.node().id());
-            checkElected(turn.node(), turn.after());
+    public void onIteration(Iteration iteration) {
+        if (iteration.after().role() == Role.LEADER && iteration.before().role() != Role.LEADER) {
+            recordVote(iteration.node(), iteration.after().term(), iteration.node().id());
+            checkElected(iteration.node(), iteration.after());
         }
     }
 

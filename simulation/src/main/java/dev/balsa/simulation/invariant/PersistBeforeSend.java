@@ -49,10 +49,10 @@ final class PersistBeforeSend extends Invariant {
 
     /** A leader whose term is not on its disk could, after a crash, lead the same term again and fill it differently. */
     @Override
-    public void onTurn(Turn turn) {
-        SimNode node = turn.node();
-        int term = turn.after().term();
-        boolean isNew = turn.after().role() == Role.LEADER && turn.before().role() != Role.LEADER;
+    public void onIteration(Iteration iteration) {
+        SimNode node = iteration.node();
+        int term = iteration.after().term();
+        boolean isNew = iteration.after().role() == Role.LEADER && iteration.before().role() != Role.LEADER;
         if (isNew && node.disk().hardState().term() < term) {
             throw violated("n" + node.number() + " leads term " + term + " with "
                     + node.disk().hardState() + " on disk");

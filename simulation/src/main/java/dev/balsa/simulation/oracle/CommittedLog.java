@@ -69,10 +69,10 @@ public final class CommittedLog implements ClusterObserver {
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        extend(turn.node());
-        if (turn.after().commitIndex() > turn.before().commitIndex()) {
-            recordRareStates(turn);
+    public void onIteration(Iteration iteration) {
+        extend(iteration.node());
+        if (iteration.after().commitIndex() > iteration.before().commitIndex()) {
+            recordRareStates(iteration);
         }
     }
 
@@ -117,17 +117,17 @@ public final class CommittedLog implements ClusterObserver {
         }
     }
 
-    private void recordRareStates(Turn turn) {
-        SimNode node = turn.node();
-        long commitIndex = turn.after().commitIndex();
+    private void recordRareStates(Iteration iteration) {
+        SimNode node = iteration.node();
+        long commitIndex = iteration.after().commitIndex();
         if (commitIndex > node.disk().log().lastIndex()) {
             context.reached(
                     node.isLeader()
                             ? RareState.COMMITTED_BEFORE_LEADER_DURABLE
                             : RareState.FOLLOWER_COMMITTED_BEFORE_DURABLE);
         }
-        long first = turn.before().commitIndex() + 1;
-        if (node.isLeader() && has(first) && get(first).term() < turn.after().term()) {
+        long first = iteration.before().commitIndex() + 1;
+        if (node.isLeader() && has(first) && get(first).term() < iteration.after().term()) {
             context.reached(RareState.OLD_TERM_ENTRY_COMMITTED);
         }
     }

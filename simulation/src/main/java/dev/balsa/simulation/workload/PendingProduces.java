@@ -53,7 +53,7 @@ final class PendingProduces implements ClusterObserver {
                 for (int i = 0; i < sizes.entries(p.token()); i++) {
                     pending.get(node.number()).put(p.firstIndex() + i, new Pending(p.token(), p.term()));
                 }
-                // If leadership was lost in the same turn, no later event would complete the request.
+                // If leadership was lost in the same iteration, no later event would complete the request.
                 if (node.status().role() != Role.LEADER || node.status().term() != p.term()) {
                     failAll(node);
                 }
@@ -85,12 +85,12 @@ final class PendingProduces implements ClusterObserver {
     }
 
     @Override
-    public void onTurn(Turn turn) {
-        boolean stillLeads = turn.after().role() == Role.LEADER
-                && turn.before().role() == Role.LEADER
-                && turn.after().term() == turn.before().term();
+    public void onIteration(Iteration iteration) {
+        boolean stillLeads = iteration.after().role() == Role.LEADER
+                && iteration.before().role() == Role.LEADER
+                && iteration.after().term() == iteration.before().term();
         if (!stillLeads) {
-            failAll(turn.node());
+            failAll(iteration.node());
         }
     }
 

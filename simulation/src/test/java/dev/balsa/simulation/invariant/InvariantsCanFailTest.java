@@ -14,7 +14,7 @@ import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
-import dev.balsa.simulation.cluster.ClusterObserver.Turn;
+import dev.balsa.simulation.cluster.ClusterObserver.Iteration;
 import dev.balsa.simulation.cluster.SimCluster;
 import dev.balsa.simulation.cluster.SimContext;
 import dev.balsa.simulation.cluster.SimEntryFactory;
@@ -69,10 +69,10 @@ class InvariantsCanFailTest {
     @Test
     void i1TwoLeadersInOneTerm() {
         ElectionSafety checker = new ElectionSafety();
-        checker.onTurn(turn(leader, leading(leader, 7), null));
-        checker.onTurn(turn(leader, leading(leader, 7), null));
-        checker.onTurn(turn(follower, leading(follower, 8), null));
-        assertViolates("I1", () -> checker.onTurn(turn(follower, leading(follower, 7), null)));
+        checker.onIteration(iteration(leader, leading(leader, 7), null));
+        checker.onIteration(iteration(leader, leading(leader, 7), null));
+        checker.onIteration(iteration(follower, leading(follower, 8), null));
+        assertViolates("I1", () -> checker.onIteration(iteration(follower, leading(follower, 7), null)));
     }
 
     @Test
@@ -80,7 +80,7 @@ class InvariantsCanFailTest {
         ElectionSafety checker = new ElectionSafety();
         RaftStatus nonVoter =
                 withConfiguration(leading(leader, 9), Configuration.ofVoters(List.of(follower.id(), isolated.id())));
-        assertViolates("I1", () -> checker.onTurn(new Turn(leader, following(nonVoter), nonVoter, null)));
+        assertViolates("I1", () -> checker.onIteration(new Iteration(leader, following(nonVoter), nonVoter, null)));
     }
 
     @Test
@@ -96,9 +96,9 @@ class InvariantsCanFailTest {
     void i2LeaderWithoutAMajority() {
         OneVotePerTerm checker = new OneVotePerTerm();
         RaftStatus before = leader.status();
-        assertViolates("I2", () -> checker.onTurn(new Turn(follower, following(before), leading(follower, 9), null)));
+        assertViolates("I2", () -> checker.onIteration(new Iteration(follower, following(before), leading(follower, 9), null)));
         checker.onSend(leader, vote(follower, 9));
-        checker.onTurn(new Turn(follower, following(before), leading(follower, 9), null));
+        checker.onIteration(new Iteration(follower, following(before), leading(follower, 9), null));
     }
 
     @Test
@@ -113,37 +113,37 @@ class InvariantsCanFailTest {
     void i4OneIdentityTwoEntries() {
         LogMatching checker = new LogMatching();
         Entry known = leader.log().get(3);
-        checker.onTurn(turn(leader, leader.status(), write(0, known)));
-        checker.onTurn(turn(follower, follower.status(), write(0, known)));
+        checker.onIteration(iteration(leader, leader.status(), write(0, known)));
+        checker.onIteration(iteration(follower, follower.status(), write(0, known)));
         Entry other = entries.create(
                 leader.log().get(2), 3, known.term(), new SimEntryFactory.Records(77, 2, SimEntryFactory.HEADER_BYTES));
-        assertViolates("I4", () -> checker.onTurn(turn(follower, follower.status(), write(0, other))));
+        assertViolates("I4", () -> checker.onIteration(iteration(follower, follower.status(), write(0, other))));
     }
 
     @Test
     void i4OneIdentityTwoHistories() {
         LogMatching checker = new LogMatching();
         Entry known = leader.log().get(3);
-        checker.onTurn(turn(leader, leader.status(), write(0, known)));
-        assertViolates("I4", () -> checker.onTurn(turn(isolated, isolated.status(), write(0, known))));
+        checker.onIteration(iteration(leader, leader.status(), write(0, known)));
+        assertViolates("I4", () -> checker.onIteration(iteration(isolated, isolated.status(), write(0, known))));
     }
 
     @Test
     void i4StatusDisagreesWithLog() {
         RaftStatus wrong = with(leader.status(), leader.status().lastIndex() + 1, 0);
-        assertViolates("I4", () -> new LogMatching().onTurn(turn(leader, wrong, null)));
+        assertViolates("I4", () -> new LogMatching().onIteration(iteration(leader, wrong, null)));
     }
 
     @Test
     void i5LeaderLacksCommittedEntry() {
         LeaderCompleteness checker = new LeaderCompleteness(cluster, committed);
         int term = leader.status().term();
-        checker.onTurn(new Turn(follower, following(follower.status()), leading(follower, term + 1), null));
-        checker.onTurn(new Turn(isolated, following(isolated.status()), leading(isolated, term), null));
+        checker.onIteration(new Iteration(follower, following(follower.status()), leading(follower, term + 1), null));
+        checker.onIteration(new Iteration(isolated, following(isolated.status()), leading(isolated, term), null));
         assertViolates(
                 "I5",
-                () -> checker.onTurn(
-                        new Turn(isolated, following(isolated.status()), leading(isolated, term + 1), null)));
+                () -> checker.onIteration(
+                        new Iteration(isolated, following(isolated.status()), leading(isolated, term + 1), null)));
     }
 
     @Test
@@ -160,9 +160,9 @@ class InvariantsCanFailTest {
     void i7CommitDecreasesOrDiverges() {
         CommitMonotonic checker = new CommitMonotonic(committed);
         RaftStatus now = follower.status();
-        checker.onTurn(new Turn(follower, with(now, 6, 2), with(now, 6, 6), null));
-        assertViolates("I7", () -> checker.onTurn(new Turn(follower, with(now, 6, 6), with(now, 6, 5), null)));
-        assertViolates("I7", () -> checker.onTurn(new Turn(isolated, with(now, 6, 0), with(now, 6, 1), null)));
+        checker.onIteration(new Iteration(follower, with(now, 6, 2), with(now, 6, 6), null));
+        assertViolates("I7", () -> checker.onIteration(new Iteration(follower, with(now, 6, 6), with(now, 6, 5), null)));
+        assertViolates("I7", () -> checker.onIteration(new Iteration(isolated, with(now, 6, 0), with(now, 6, 1), null)));
     }
 
     @Test
@@ -177,9 +177,9 @@ class InvariantsCanFailTest {
         CommitNeedsDurableMajority checker = new CommitNeedsDurableMajority(cluster);
         int term = leader.status().term();
         RaftStatus own = leading(leader, term);
-        checker.onTurn(new Turn(leader, with(own, 6, 2), with(own, 6, 6), null));
+        checker.onIteration(new Iteration(leader, with(own, 6, 2), with(own, 6, 6), null));
         RaftStatus next = leading(leader, term + 1);
-        assertViolates("I8", () -> checker.onTurn(new Turn(leader, with(next, 6, 2), with(next, 6, 6), null)));
+        assertViolates("I8", () -> checker.onIteration(new Iteration(leader, with(next, 6, 2), with(next, 6, 6), null)));
     }
 
     @Test
@@ -210,17 +210,17 @@ class InvariantsCanFailTest {
                 "I10", () -> checker.onSend(isolated, send(leader, new RaftMessage.RequestVote(term, 6, term, false))));
         assertViolates(
                 "I10",
-                () -> checker.onTurn(
-                        new Turn(isolated, following(isolated.status()), leading(isolated, term + 1), null)));
+                () -> checker.onIteration(
+                        new Iteration(isolated, following(isolated.status()), leading(isolated, term + 1), null)));
     }
 
     @Test
     void i12OffsetsWithAGap() {
         DenseOffsets checker = new DenseOffsets(committed);
-        checker.onTurn(turn(leader, leader.status(), write(0, leader.log().get(3))));
+        checker.onIteration(iteration(leader, leader.status(), write(0, leader.log().get(3))));
         Entry gap = entries.create(
                 leader.log().get(1), 3, 1, new SimEntryFactory.Records(9, 1, SimEntryFactory.HEADER_BYTES));
-        assertViolates("I12", () -> checker.onTurn(turn(leader, leader.status(), write(0, gap))));
+        assertViolates("I12", () -> checker.onIteration(iteration(leader, leader.status(), write(0, gap))));
         assertViolates("I12", () -> checker.onCommitted(leader, gap));
     }
 
@@ -230,11 +230,11 @@ class InvariantsCanFailTest {
         RaftStatus now = leader.status();
         Configuration smaller = Configuration.ofVoters(List.of(leader.id(), follower.id()));
         Configuration alone = Configuration.ofVoters(List.of(isolated.id()));
-        checker.onTurn(turn(leader, now, write(0, configuration(7, now.term(), smaller))));
-        assertViolates("I14", () -> checker.onTurn(turn(leader, now, write(0, configuration(7, now.term(), alone)))));
+        checker.onIteration(iteration(leader, now, write(0, configuration(7, now.term(), smaller))));
+        assertViolates("I14", () -> checker.onIteration(iteration(leader, now, write(0, configuration(7, now.term(), alone)))));
         assertViolates(
-                "I14", () -> checker.onTurn(turn(leader, now, write(0, configuration(7, now.term() + 1, smaller)))));
-        assertViolates("I14", () -> checker.onTurn(turn(leader, withConfiguration(now, smaller), write(0))));
+                "I14", () -> checker.onIteration(iteration(leader, now, write(0, configuration(7, now.term() + 1, smaller)))));
+        assertViolates("I14", () -> checker.onIteration(iteration(leader, withConfiguration(now, smaller), write(0))));
     }
 
     @Test
@@ -246,7 +246,7 @@ class InvariantsCanFailTest {
         assertEquals(7, leader.log().lastConfigurationIndex());
         Entry next = configuration(8, leader.status().term(), Configuration.ofVoters(List.of(leader.id())));
         ConfigurationChanges checker = new ConfigurationChanges(committed);
-        assertViolates("I14", () -> checker.onTurn(turn(leader, leader.status(), write(0, next))));
+        assertViolates("I14", () -> checker.onIteration(iteration(leader, leader.status(), write(0, next))));
     }
 
     @Test
@@ -273,21 +273,21 @@ class InvariantsCanFailTest {
     void i15IndexesOutOfOrder() {
         IndexOrder checker = new IndexOrder();
         RaftStatus now = follower.status();
-        checker.onTurn(turn(follower, now, null));
-        assertViolates("I15", () -> checker.onTurn(turn(follower, with(now, 6, 5), null)));
-        assertViolates("I15", () -> checker.onTurn(turn(follower, with(now, 5, 6), null)));
-        assertViolates("I15", () -> checker.onTurn(turn(isolated, now, null)));
+        checker.onIteration(iteration(follower, now, null));
+        assertViolates("I15", () -> checker.onIteration(iteration(follower, with(now, 6, 5), null)));
+        assertViolates("I15", () -> checker.onIteration(iteration(follower, with(now, 5, 6), null)));
+        assertViolates("I15", () -> checker.onIteration(iteration(isolated, now, null)));
     }
 
     /** Guards against checkers that work but are never called. */
     @Test
     void i17LeaseRenewedAfterALaterElection() {
         LeaseRenewal checker = new LeaseRenewal(context);
-        checker.onTurn(new Turn(leader, following(leader.status()), leader.status(), null));
-        checker.onTurn(new Turn(follower, follower.status(), leading(follower, 9), null));
-        checker.onTurn(turn(leader, leader.status(), null));
+        checker.onIteration(new Iteration(leader, following(leader.status()), leader.status(), null));
+        checker.onIteration(new Iteration(follower, follower.status(), leading(follower, 9), null));
+        checker.onIteration(iteration(leader, leader.status(), null));
         context.queue().runUntil(7_000_000);
-        assertViolates("I17", () -> checker.onTurn(turn(leader, leader.status(), null)));
+        assertViolates("I17", () -> checker.onIteration(iteration(leader, leader.status(), null)));
     }
 
     @Test
@@ -302,8 +302,8 @@ class InvariantsCanFailTest {
 
     // ---- synthetic events ---------------------------------------------------------------------------------------
 
-    private static Turn turn(SimNode node, RaftStatus after, @Nullable Persist write) {
-        return new Turn(node, after, after, write);
+    private static Iteration iteration(SimNode node, RaftStatus after, @Nullable Persist write) {
+        return new Iteration(node, after, after, write);
     }
 
     private static Persist write(long truncateFrom, Entry... entries) {

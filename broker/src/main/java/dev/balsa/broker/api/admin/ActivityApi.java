@@ -11,7 +11,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -64,7 +64,7 @@ public final class ActivityApi {
         List<Election> elections = new ArrayList<>();
         for (ElectionHistory.Change change : snapshot.changes()) {
             PartitionAssignment assignment = image.partition(change.group());
-            if (assignment != null || change.group().equals(GroupId.METADATA)) {
+            if (assignment != null || change.group().equals(RaftGroupId.METADATA)) {
                 PartitionId partition = assignment == null
                         ? null
                         : new PartitionId(

@@ -18,7 +18,7 @@ import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.StoreStats;
 import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.RaftGroup;
@@ -39,7 +39,7 @@ public final class ClusterApi {
      */
     public record Replica(
             PartitionId partition,
-            GroupId group,
+            RaftGroupId group,
             RaftStatus raft,
             long storedIndex,
             long logStartOffset,
@@ -97,11 +97,11 @@ public final class ClusterApi {
     }
 
     private CompletableFuture<List<Replica>> listReplicas(String topic) {
-        List<GroupId> ids = new ArrayList<>(List.of(GroupId.METADATA));
+        List<RaftGroupId> ids = new ArrayList<>(List.of(RaftGroupId.METADATA));
         replicas.all().forEach(replica -> ids.add(replica.group()));
         coordinators.forEach(registry -> registry.all().forEach(coordinator -> ids.add(coordinator.id())));
         List<CompletableFuture<Replica>> statuses = new ArrayList<>();
-        for (GroupId id : ids) {
+        for (RaftGroupId id : ids) {
             RaftGroup group = host.group(id);
             if (group != null
                     && (topic.isEmpty() || topic.equals(group.log().descriptor().topic()))) {

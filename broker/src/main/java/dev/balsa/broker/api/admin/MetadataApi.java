@@ -18,7 +18,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -113,7 +113,7 @@ public final class MetadataApi {
                 .map(broker -> new Broker(broker, isAlive.test(broker.id())))
                 .toList();
         return new View(
-                leaders.leader(GroupId.METADATA).leaderId(),
+                leaders.leader(RaftGroupId.METADATA).leaderId(),
                 image.version(),
                 brokers,
                 topics.filter(topic -> access.mayDescribeTopic(topic.name())).toList(),
@@ -140,7 +140,7 @@ public final class MetadataApi {
 
     /** The active controller, or -1 if it is unknown. */
     public int controllerId() {
-        return leaders.leader(GroupId.METADATA).leaderId();
+        return leaders.leader(RaftGroupId.METADATA).leaderId();
     }
 
     public int featureLevel() {

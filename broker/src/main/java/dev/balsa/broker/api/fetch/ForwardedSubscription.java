@@ -9,7 +9,7 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +27,7 @@ final class ForwardedSubscription {
 
     private final FetchApi api;
     private final PartitionRouter router;
-    private final Optional<GroupId> group;
+    private final Optional<RaftGroupId> group;
     private final RemotePartitions remote;
     private final Executor executor;
     private final RequestContext context;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.memory;
 
-import dev.balsa.broker.api.produce.ProduceApi;
 
 /** The memory reserved by one request or stream, charged to its connection's shares. Thread-safe. */
 public final class MemoryAccount implements AutoCloseable {
@@ -42,7 +41,7 @@ public final class MemoryAccount implements AutoCloseable {
         return shares;
     }
 
-    /** Batches outlive a cancelled request, so {@link ProduceApi} charges this share directly. */
+    /** Batches outlive a cancelled request, so the produce path charges this share directly. */
     public ByteBudget.Share produceShare() {
         return shares.produce();
     }

@@ -8,7 +8,7 @@ import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.produce.Registration;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -62,7 +62,7 @@ final class RequestRegistration {
                 }
             }
         }
-        List<GroupId> groups =
+        List<RaftGroupId> groups =
                 appliedIndexes.keySet().stream().map(PartitionReplica::group).toList();
         // As a dependent stage, an exception of the registrar fails the write instead of halting the calling replica.
         CompletableFuture<Long> number = CompletableFuture.completedFuture(

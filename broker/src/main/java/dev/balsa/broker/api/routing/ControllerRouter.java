@@ -11,7 +11,7 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -52,7 +52,7 @@ public final class ControllerRouter {
     }
 
     private <T> CompletableFuture<T> route(Supplier<CompletableFuture<T>> local) {
-        LeaderAddress leader = leaders.leader(GroupId.METADATA);
+        LeaderAddress leader = leaders.leader(RaftGroupId.METADATA);
         // If no other leader is known, the local replica serves the request or reports why it cannot.
         if (controller.status().role() == Role.LEADER || !leader.isKnown() || leader.leaderId() == brokerId) {
             return local.get();

@@ -9,7 +9,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
@@ -20,7 +20,7 @@ public final class KnownLeaders implements LeaderLookup {
     private final LeadershipTable leaderships;
     private final IntPredicate isDead;
     private final IntPredicate isReachable;
-    private final Consumer<GroupId> onLeaderNeeded;
+    private final Consumer<RaftGroupId> onLeaderNeeded;
 
     /**
      * @param isDead tests a broker id; a dead broker is not returned as a leader even if no successor was elected
@@ -32,7 +32,7 @@ public final class KnownLeaders implements LeaderLookup {
             LeadershipTable leaderships,
             IntPredicate isDead,
             IntPredicate isReachable,
-            Consumer<GroupId> onLeaderNeeded) {
+            Consumer<RaftGroupId> onLeaderNeeded) {
         this.isReachable = isReachable;
         this.onLeaderNeeded = onLeaderNeeded;
         this.isDead = isDead;
@@ -50,7 +50,7 @@ public final class KnownLeaders implements LeaderLookup {
         if (partition.partition() < 0 || partition.partition() >= partitions.size()) {
             return new Route.UnknownPartition(partitions.size());
         }
-        GroupId group = partitions.get(partition.partition()).group();
+        RaftGroupId group = partitions.get(partition.partition()).group();
         return new Route.Known(group, leaderForClient(group));
     }
 
@@ -59,7 +59,7 @@ public final class KnownLeaders implements LeaderLookup {
         topic.partitions().forEach(partition -> leaderForClient(partition.group()));
     }
 
-    private LeaderAddress leaderForClient(GroupId group) {
+    private LeaderAddress leaderForClient(RaftGroupId group) {
         LeaderAddress leader = leader(group);
         if (!leader.isKnown() || !isReachable.test(leader.leaderId())) {
             onLeaderNeeded.accept(group);
@@ -78,7 +78,7 @@ public final class KnownLeaders implements LeaderLookup {
     }
 
     /** Returns the leader of any Raft group, including the metadata group. */
-    public LeaderAddress leader(GroupId group) {
+    public LeaderAddress leader(RaftGroupId group) {
         Leadership leadership = leaderships.leadership(group);
         if (leadership == null) {
             return LeaderAddress.UNKNOWN;

@@ -3,7 +3,7 @@ package dev.balsa.broker.api.routing;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 
 /** This broker's possibly stale view of partitions and their leaders. Thread-safe and non-blocking. */
 public interface LeaderLookup {
@@ -31,6 +31,6 @@ public interface LeaderLookup {
         record UnknownPartition(int partitions) implements Route {}
 
         /** @param leader {@link LeaderAddress#UNKNOWN} while there is none */
-        record Known(GroupId group, LeaderAddress leader) implements Route {}
+        record Known(RaftGroupId group, LeaderAddress leader) implements Route {}
     }
 }

@@ -14,7 +14,7 @@ import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.ReplicaView;
 import dev.balsa.broker.partition.Replicas;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -77,7 +77,7 @@ public final class PartitionRouter {
     }
 
     /** Returns the partition's Raft group, which differs if its topic is deleted and created again. */
-    public Optional<GroupId> group(PartitionId partition) {
+    public Optional<RaftGroupId> group(PartitionId partition) {
         return lookup.find(partition) instanceof LeaderLookup.Route.Known known
                 ? Optional.of(known.group())
                 : Optional.empty();

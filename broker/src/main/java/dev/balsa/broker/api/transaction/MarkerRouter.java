@@ -13,7 +13,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.metadata.TransactionParticipant;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -77,7 +77,7 @@ public final class MarkerRouter implements MarkerSender {
         List<CompletableFuture<Void>> results = new ArrayList<>(deliveries.size());
         SortedMap<Integer, List<Remote>> byLeader = new TreeMap<>();
         for (Delivery delivery : deliveries) {
-            GroupId participant = delivery.participant();
+            RaftGroupId participant = delivery.participant();
             LeaderAddress leader = leaders.leader(participant);
             if (isDeleted(image, participant)) {
                 results.add(CompletableFuture.completedFuture(null));
@@ -100,7 +100,7 @@ public final class MarkerRouter implements MarkerSender {
     }
 
     /** Group ids are allocated in order and never reused, so even stale metadata cannot mistake a new group. */
-    static boolean isDeleted(MetadataImage image, GroupId group) {
+    static boolean isDeleted(MetadataImage image, RaftGroupId group) {
         return group.value() < image.nextGroupId() && image.partition(group) == null;
     }
 

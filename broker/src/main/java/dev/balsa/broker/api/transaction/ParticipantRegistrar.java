@@ -12,7 +12,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
 import java.util.OptionalInt;
@@ -40,7 +40,7 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
     }
 
     @Override
-    public CompletableFuture<Long> register(TransactionIdentity transaction, List<GroupId> participants) {
+    public CompletableFuture<Long> register(TransactionIdentity transaction, List<RaftGroupId> participants) {
         return registerLocally(transaction, participants, TIMEOUT_NANOS)
                 .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof RedirectException redirect
                         ? registerAt(redirect.brokerId(), transaction, participants)
@@ -49,7 +49,7 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
     }
 
     /** Registers the participants of a broker that cannot reach the coordinator. */
-    public CompletableFuture<Long> relay(TransactionIdentity transaction, List<GroupId> participants) {
+    public CompletableFuture<Long> relay(TransactionIdentity transaction, List<RaftGroupId> participants) {
         return registerLocally(transaction, participants, TIMEOUT_NANOS)
                 .exceptionallyCompose(thrown -> Futures.cause(thrown) instanceof RedirectException redirect
                         ? peers.register(redirect.brokerId(), transaction, participants, false, TIMEOUT_NANOS)
@@ -57,7 +57,7 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
     }
 
     private CompletableFuture<Long> registerAt(
-            int coordinatorId, TransactionIdentity transaction, List<GroupId> participants) {
+            int coordinatorId, TransactionIdentity transaction, List<RaftGroupId> participants) {
         OptionalInt via = intermediaries.ifUnreachable(coordinatorId);
         return via.isPresent()
                 ? peers.register(via.getAsInt(), transaction, participants, true, TIMEOUT_NANOS)
@@ -68,7 +68,7 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
 
     /** A former coordinator that has responded can pass the request on to a successor that this broker cannot hear. */
     private CompletableFuture<Long> retryIndirectly(
-            Throwable thrown, int triedId, TransactionIdentity transaction, List<GroupId> participants) {
+            Throwable thrown, int triedId, TransactionIdentity transaction, List<RaftGroupId> participants) {
         ErrorReason reason = Futures.failure(thrown).reason();
         OptionalInt via = isDecision(reason)
                 ? OptionalInt.empty()
@@ -85,7 +85,7 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
 
     /** Serves a registration if this broker coordinates the transaction, and returns the transaction number. */
     public CompletableFuture<Long> registerLocally(
-            TransactionIdentity transaction, List<GroupId> participants, long timeoutNanos) {
+            TransactionIdentity transaction, List<RaftGroupId> participants, long timeoutNanos) {
         try {
             return router.submit(
                             new TransactionRequest.Register(transaction, participants, false),

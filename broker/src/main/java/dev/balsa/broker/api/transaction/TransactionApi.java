@@ -24,7 +24,7 @@ import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -116,7 +116,7 @@ public final class TransactionApi {
             }
         }
         MetadataImage image = metadata.image();
-        List<GroupId> participants = new ArrayList<>();
+        List<RaftGroupId> participants = new ArrayList<>();
         for (PartitionId partition : partitions) {
             PartitionAssignment assignment = image.partition(partition.topic(), partition.partition());
             if (assignment == null || partition.topic().equals(TransactionCoordinators.TOPIC)) {

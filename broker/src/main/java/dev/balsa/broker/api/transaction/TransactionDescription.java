@@ -4,7 +4,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionalId;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.ProducerEpoch;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
@@ -91,7 +91,7 @@ public record TransactionDescription(
                 lastSequence);
     }
 
-    private static List<PartitionId> partitions(Stream<GroupId> participants, @Nullable MetadataImage image) {
+    private static List<PartitionId> partitions(Stream<RaftGroupId> participants, @Nullable MetadataImage image) {
         if (image == null) {
             return List.of();
         }

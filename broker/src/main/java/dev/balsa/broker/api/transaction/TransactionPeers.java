@@ -5,7 +5,7 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TransactionIdentity;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -17,7 +17,7 @@ public interface TransactionPeers {
     CompletableFuture<Long> register(
             int brokerId,
             TransactionIdentity transaction,
-            List<GroupId> participants,
+            List<RaftGroupId> participants,
             boolean relay,
             long timeoutNanos);
 

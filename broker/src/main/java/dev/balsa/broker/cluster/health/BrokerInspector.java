@@ -6,7 +6,7 @@ import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
@@ -52,7 +52,7 @@ public final class BrokerInspector {
             MetadataSource metadata,
             MultiRaftHost host,
             Replicas replicas,
-            Predicate<GroupId> inactiveCoordinator,
+            Predicate<RaftGroupId> inactiveCoordinator,
             LogDirectories logs,
             Supplier<DiskStats> stats,
             BooleanSupplier ready,
@@ -97,8 +97,8 @@ public final class BrokerInspector {
                 .map(JournaledLogStore::probeSync)
                 .toList();
         private final Map<Integer, CompletableFuture<Boolean>> pings = new TreeMap<>();
-        private final Map<GroupId, ReplicationProbe> probes = new ConcurrentHashMap<>();
-        private final Map<GroupId, BrokerReport.Replica> replicas = new ConcurrentHashMap<>();
+        private final Map<RaftGroupId, ReplicationProbe> probes = new ConcurrentHashMap<>();
+        private final Map<RaftGroupId, BrokerReport.Replica> replicas = new ConcurrentHashMap<>();
         private List<RaftGroup> groups = List.of();
         private long statsVersion = -1;
 

@@ -1,7 +1,7 @@
 package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.replication.time.MajorityClock;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +25,7 @@ public record BrokerReport(
         List<String> divergences,
         List<String> compactionFailures,
         Expiry expiry,
-        Map<GroupId, Replica> replicas) {
+        Map<RaftGroupId, Replica> replicas) {
     /** The value of an index, offset, duration or broker id that is not known. */
     public static final int UNKNOWN = -1;
 

@@ -8,7 +8,7 @@ import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.HashMap;
 import java.util.List;
@@ -33,7 +33,7 @@ record ClusterEvidence(
         List<ReplicaId> controllers,
         SortedMap<Integer, BrokerReport> reports,
         Map<Integer, String> failures,
-        Map<GroupId, PartitionEvidence> earlier) {
+        Map<RaftGroupId, PartitionEvidence> earlier) {
     private static final PartitionId METADATA = new PartitionId(MetadataGroup.TOPIC, 0);
 
     /** Returns whether another broker knew newer metadata, so that {@link #image} may lack partitions. */
@@ -56,11 +56,11 @@ record ClusterEvidence(
     }
 
     private PartitionEvidence metadataLog() {
-        return group(GroupId.METADATA, controllers);
+        return group(RaftGroupId.METADATA, controllers);
     }
 
     /** While leaders are being balanced, every round meets some transfer, so each group needs only one good round. */
-    private PartitionEvidence group(GroupId id, List<ReplicaId> assigned) {
+    private PartitionEvidence group(RaftGroupId id, List<ReplicaId> assigned) {
         PartitionEvidence latest = new PartitionEvidence(id, assigned, reports);
         return latest.availability().isTransient() ? earlier.getOrDefault(id, latest) : latest;
     }
@@ -70,10 +70,10 @@ record ClusterEvidence(
      *
      * @param name a topic; empty selects all, and the metadata log
      */
-    Map<GroupId, PartitionEvidence> groups(String name) {
-        Map<GroupId, PartitionEvidence> groups = new HashMap<>();
+    Map<RaftGroupId, PartitionEvidence> groups(String name) {
+        Map<RaftGroupId, PartitionEvidence> groups = new HashMap<>();
         if (name.isEmpty() || name.equals(METADATA.topic())) {
-            groups.put(GroupId.METADATA, metadataLog());
+            groups.put(RaftGroupId.METADATA, metadataLog());
         }
         image.topics().values().stream()
                 .filter(topic -> name.isEmpty() || name.equals(topic.name()))

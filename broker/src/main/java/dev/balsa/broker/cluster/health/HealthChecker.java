@@ -5,7 +5,7 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.Duration;
@@ -93,11 +93,11 @@ public final class HealthChecker {
 
     /** Brokers report at different moments, so a single round can miss the leader of a group even in a transfer. */
     private CompletableFuture<ClusterEvidence> collectUntilSettled(
-            String topic, Map<GroupId, PartitionEvidence> earlier, long lastRoundNanos) {
+            String topic, Map<RaftGroupId, PartitionEvidence> earlier, long lastRoundNanos) {
         return CompletableFuture.supplyAsync(() -> requestReports(topic), scheduler)
                 .thenCompose(requests -> await(requests, earlier, clock.nanos() + TIMEOUT.toNanos()))
                 .thenCompose(evidence -> {
-                    Map<GroupId, PartitionEvidence> groups = evidence.groups(topic);
+                    Map<RaftGroupId, PartitionEvidence> groups = evidence.groups(topic);
                     if (clock.nanos() - lastRoundNanos >= 0
                             || groups.values().stream()
                                     .noneMatch(group -> group.availability().isTransient())) {
@@ -118,7 +118,7 @@ public final class HealthChecker {
 
     private CompletableFuture<ClusterEvidence> await(
             Map<Integer, CompletableFuture<BrokerReport>> requests,
-            Map<GroupId, PartitionEvidence> earlier,
+            Map<RaftGroupId, PartitionEvidence> earlier,
             long deadlineNanos) {
         boolean allDone = requests.values().stream().allMatch(Future::isDone);
         ClusterEvidence evidence = evidence(requests, earlier);
@@ -140,7 +140,7 @@ public final class HealthChecker {
     }
 
     private ClusterEvidence evidence(
-            Map<Integer, CompletableFuture<BrokerReport>> requests, Map<GroupId, PartitionEvidence> earlier) {
+            Map<Integer, CompletableFuture<BrokerReport>> requests, Map<RaftGroupId, PartitionEvidence> earlier) {
         SortedMap<Integer, BrokerReport> reports = new TreeMap<>();
         Map<Integer, String> failures = new TreeMap<>();
         requests.forEach((id, request) -> {

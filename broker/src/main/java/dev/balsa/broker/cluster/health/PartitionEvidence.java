@@ -7,7 +7,7 @@ import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
 import dev.balsa.broker.cluster.health.PartitionHealth.State;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.log.StoreHealth;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -24,7 +24,7 @@ final class PartitionEvidence {
             .thenComparing(BrokerReport.Replica::leader)
             .thenComparingLong(BrokerReport.Replica::commitIndex);
 
-    private final GroupId group;
+    private final RaftGroupId group;
     private final List<ReplicaId> assigned;
     private final Map<Integer, BrokerReport> reports;
     private final Map<ReplicaId, Progress> progress = new LinkedHashMap<>();
@@ -32,7 +32,7 @@ final class PartitionEvidence {
     private final int leaderId;
 
     /** @param reports by broker id; brokers that did not respond are absent */
-    PartitionEvidence(GroupId group, List<ReplicaId> assigned, Map<Integer, BrokerReport> reports) {
+    PartitionEvidence(RaftGroupId group, List<ReplicaId> assigned, Map<Integer, BrokerReport> reports) {
         this.group = group;
         this.assigned = assigned;
         this.reports = reports;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.recovery;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 
@@ -23,6 +23,6 @@ public record BrokerInspection(
     }
 
     boolean isActiveController() {
-        return replicas.stream().anyMatch(replica -> replica.group().equals(GroupId.METADATA) && replica.serving());
+        return replicas.stream().anyMatch(replica -> replica.group().equals(RaftGroupId.METADATA) && replica.serving());
     }
 }

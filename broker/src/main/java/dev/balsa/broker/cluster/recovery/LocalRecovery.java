@@ -10,7 +10,7 @@ import dev.balsa.broker.partition.ReplicaRecovery;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.replication.statemachine.RecordProposal;
 import dev.balsa.log.entry.AppendState;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.Proposal;
@@ -93,7 +93,7 @@ public final class LocalRecovery {
 
     private CompletableFuture<?> force(RecoveryStep.Force step, List<ReplicaId> fenced) {
         // A transaction coordinator learns from the metadata that it may have been rolled back. The step is repeated.
-        if (!step.group().equals(GroupId.METADATA) && !metadata.image().fenced().containsAll(fenced)) {
+        if (!step.group().equals(RaftGroupId.METADATA) && !metadata.image().fenced().containsAll(fenced)) {
             return CompletableFuture.completedFuture(null);
         }
         if (step.restartIndex() > 0) {
@@ -103,7 +103,7 @@ public final class LocalRecovery {
                 "Cluster recovery makes this broker the only voter of {}; any entries after {} are lost",
                 step.group(),
                 step.expectedLast());
-        List<Proposal> proposals = step.group().equals(GroupId.METADATA) ? List.of(fenceRecord(fenced)) : List.of();
+        List<Proposal> proposals = step.group().equals(RaftGroupId.METADATA) ? List.of(fenceRecord(fenced)) : List.of();
         host.forceQuorum(
                 step.group(), new Input.ForceQuorum(step.expectedLast(), step.term(), step.learners(), proposals));
         return CompletableFuture.completedFuture(null);

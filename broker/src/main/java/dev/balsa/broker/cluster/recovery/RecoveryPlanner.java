@@ -10,7 +10,7 @@ import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.membership.Configuration;
@@ -38,7 +38,7 @@ final class RecoveryPlanner {
     private final MetadataImage image;
     private final SortedSet<ReplicaId> fenced = new TreeSet<>();
     private final NavigableMap<Integer, BrokerInspection> live = new TreeMap<>();
-    private final NavigableMap<GroupId, List<Survivor>> survivors = new TreeMap<>();
+    private final NavigableMap<RaftGroupId, List<Survivor>> survivors = new TreeMap<>();
 
     RecoveryPlanner(MetadataImage image, List<BrokerInspection> inspections) {
         this.image = image;
@@ -98,7 +98,7 @@ final class RecoveryPlanner {
     /** The groups without a live majority, the metadata group first. */
     List<LostGroup> lostGroups() {
         List<LostGroup> lost = new ArrayList<>();
-        planFromSurvivor(METADATA, survivors.getOrDefault(GroupId.METADATA, List.of()))
+        planFromSurvivor(METADATA, survivors.getOrDefault(RaftGroupId.METADATA, List.of()))
                 .ifPresent(lost::add);
         image.partitions().forEach((group, assignment) -> {
             PartitionId name =

@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.recovery;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.EntryId;
 import java.util.List;
@@ -13,7 +13,7 @@ public sealed interface RecoveryStep {
      * @param restartIndex if not 0, the log restarts after this index, at the end of the replica's compacted prefix
      */
     record Force(
-            GroupId group,
+            RaftGroupId group,
             ReplicaId replica,
             EntryId expectedLast,
             int term,
@@ -32,7 +32,7 @@ public sealed interface RecoveryStep {
      * @param lastIndex the end of the source's log
      * @param endOffset the offset after the source's last record
      */
-    record TruncateState(GroupId group, ReplicaId replica, int term, long lastIndex, long endOffset)
+    record TruncateState(RaftGroupId group, ReplicaId replica, int term, long lastIndex, long endOffset)
             implements RecoveryStep {}
 
     /** Assigns a partition whose brokers are all gone to these brokers, which then create empty replicas. */

@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.recovery;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.LogTail;
 import dev.balsa.raft.log.EntryId;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param compactedOffset the offset after its compacted prefix, which can be ahead of its log too; or 0
  */
 public record Survivor(
-        GroupId group,
+        RaftGroupId group,
         ReplicaId id,
         int term,
         @Nullable ReplicaId leader,

@@ -8,7 +8,7 @@ import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.log.segment.CorruptRange;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
@@ -55,7 +55,7 @@ public final class DiskMonitor {
     }
 
     /** Returns the other brokers with a replica of the group, or all others if the image does not list the group. */
-    private static List<Integer> repairSources(MetadataImage image, int brokerId, GroupId group) {
+    private static List<Integer> repairSources(MetadataImage image, int brokerId, RaftGroupId group) {
         PartitionAssignment assignment = image.partition(group);
         List<Integer> holders = assignment == null
                 ? image.brokers().values().stream().map(BrokerRegistration::id).toList()

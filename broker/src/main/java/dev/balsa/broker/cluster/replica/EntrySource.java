@@ -1,6 +1,6 @@
 package dev.balsa.broker.cluster.replica;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.util.List;
@@ -11,5 +11,5 @@ public interface EntrySource {
      * @return one or more verified, consecutive entries from {@code fromIndex} up to at most {@code toIndex}
      * @throws IOException if the broker is unreachable or returns no valid entries
      */
-    List<Entry> read(int brokerId, GroupId group, long fromIndex, long toIndex) throws IOException;
+    List<Entry> read(int brokerId, RaftGroupId group, long fromIndex, long toIndex) throws IOException;
 }

@@ -6,7 +6,7 @@ import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.replication.statemachine.ReplicaFactory;
 import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import java.io.IOException;
 
@@ -19,18 +19,18 @@ record PartitionFactory(Replicas replicas, PartitionSettings settings, ProducerS
     }
 
     @Override
-    public boolean isMember(GroupId group) {
+    public boolean isMember(RaftGroupId group) {
         PartitionReplica replica = replicas.find(group);
         return replica != null && replica.isMember();
     }
 
     @Override
-    public void stop(GroupId group, Runnable whenStopped) {
+    public void stop(RaftGroupId group, Runnable whenStopped) {
         replicas.stop(group, whenStopped);
     }
 
     @Override
-    public void forget(GroupId group) throws IOException {
+    public void forget(RaftGroupId group) throws IOException {
         producers.delete(group);
     }
 }

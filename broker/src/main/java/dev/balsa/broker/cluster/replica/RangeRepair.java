@@ -3,7 +3,7 @@ package dev.balsa.broker.cluster.replica;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.CorruptRange;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.io.IOException;
@@ -29,7 +29,7 @@ public final class RangeRepair {
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     private final LogDirectories store;
-    private final Function<GroupId, List<Integer>> peers;
+    private final Function<RaftGroupId, List<Integer>> peers;
     private final EntrySource entries;
     private final Executor worker;
     private final MonotonicClock clock;
@@ -38,12 +38,12 @@ public final class RangeRepair {
     private final AtomicLong repaired = new AtomicLong();
     private volatile long nextNanos;
     /** Rate-limits warnings per log. Worker thread only. */
-    private final Map<GroupId, Long> lastWarningNanos = new HashMap<>();
+    private final Map<RaftGroupId, Long> lastWarningNanos = new HashMap<>();
 
     /** @param peers ids of the other brokers that may have a group's log */
     public RangeRepair(
             LogDirectories store,
-            Function<GroupId, List<Integer>> peers,
+            Function<RaftGroupId, List<Integer>> peers,
             EntrySource entries,
             Executor worker,
             MonotonicClock clock) {
@@ -99,7 +99,7 @@ public final class RangeRepair {
 
     /** Returns the remaining corrupt ranges, or null if no peer supplied entries. */
     private @Nullable List<CorruptRange> repairRange(PartitionLog log, CorruptRange range) {
-        GroupId group = log.descriptor().group();
+        RaftGroupId group = log.descriptor().group();
         StringBuilder errors = new StringBuilder();
         for (int broker : peers.apply(group)) {
             try {
@@ -124,7 +124,7 @@ public final class RangeRepair {
         return null;
     }
 
-    private void warnUnrepaired(GroupId group, CorruptRange range, String errors) {
+    private void warnUnrepaired(RaftGroupId group, CorruptRange range, String errors) {
         Long before = lastWarningNanos.get(group);
         long nowNanos = clock.nanos();
         if (before == null || nowNanos - before >= WARNING_INTERVAL_NANOS) {

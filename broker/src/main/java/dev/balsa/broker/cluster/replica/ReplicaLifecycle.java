@@ -10,7 +10,7 @@ import dev.balsa.broker.metadata.ReplicaTask;
 import dev.balsa.broker.replication.statemachine.ReplicaFactory;
 import dev.balsa.log.io.DiskFull;
 import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;
@@ -52,28 +52,28 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
      */
     private static final int NON_PREFERRED_ELECTION_TIMEOUTS = 2;
 
-    private final LifecyclePorts ports;
+    private final LifecycleDependencies dependencies;
     private final ReplicaFactory partitions;
     private final Object lock = new Object();
     /** The latest task per group. Guarded by {@code lock}. */
-    private Map<GroupId, PendingTask> pending = new LinkedHashMap<>();
+    private Map<RaftGroupId, PendingTask> pending = new LinkedHashMap<>();
 
     private boolean scheduled;
 
     private volatile boolean isClosing;
 
     /** Includes logs that are not running because they await deletion. */
-    private final Map<GroupId, GroupLog> localLogs = new ConcurrentSkipListMap<>();
+    private final Map<RaftGroupId, GroupLog> localLogs = new ConcurrentSkipListMap<>();
 
     /** Groups being stopped or deleted. Other tasks for them or their directories must wait. */
-    private final Map<GroupId, PartitionId> removing = new ConcurrentSkipListMap<>();
+    private final Map<RaftGroupId, PartitionId> removing = new ConcurrentSkipListMap<>();
 
     /** @param assignment null if the partition has been deleted */
     private record PendingTask(ReplicaTask task, @Nullable PartitionAssignment assignment) {}
 
-    public ReplicaLifecycle(LifecyclePorts ports) {
-        this.ports = ports;
-        this.partitions = new PartitionFactory(ports.replicas(), ports.partitionSettings(), ports.producers());
+    public ReplicaLifecycle(LifecycleDependencies dependencies) {
+        this.dependencies = dependencies;
+        this.partitions = new PartitionFactory(dependencies.replicas(), dependencies.partitionSettings(), dependencies.producers());
     }
 
     /**
@@ -81,22 +81,22 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
      * which may lag the disk, so that partitions can fail over without a controller.
      */
     public void startExisting(MetadataImage loaded) throws IOException {
-        SortedMap<GroupId, ReplicaTask> tasks = ports.images().tasks();
-        for (GroupLog log : ports.logs().groups()) {
-            GroupId group = log.descriptor().group();
-            if (group.equals(GroupId.METADATA)) {
+        SortedMap<RaftGroupId, ReplicaTask> tasks = dependencies.images().tasks();
+        for (GroupLog log : dependencies.logs().groups()) {
+            RaftGroupId group = log.descriptor().group();
+            if (group.equals(RaftGroupId.METADATA)) {
                 continue;
             }
             localLogs.put(group, log);
             boolean isDeleted = tasks.get(group) == ReplicaTask.DELETE && loaded.partition(group) == null;
             if (!isDeleted) {
-                start(log, ports.raftSettings());
+                start(log, dependencies.raftSettings());
             }
         }
         tasks.forEach((group, task) -> enqueue(group, new PendingTask(task, loaded.partition(group))));
         for (PartitionAssignment assignment : loaded.partitions().values()) {
-            GroupId group = assignment.partition().group();
-            if (loaded.placedReplicas(assignment.partition()).contains(ports.self())
+            RaftGroupId group = assignment.partition().group();
+            if (loaded.placedReplicas(assignment.partition()).contains(dependencies.self())
                     && !localLogs.containsKey(group)
                     && !tasks.containsKey(group)) {
                 LOG.error(
@@ -110,7 +110,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
 
     @Override
     public void onMetadataChange(MetadataDelta delta) {
-        delta.tasksFor(ports.self()).forEach((group, task) -> {
+        delta.tasksFor(dependencies.self()).forEach((group, task) -> {
             PartitionAssignment assignment = delta.image().partition(group);
             enqueue(group, new PendingTask(task, assignment));
         });
@@ -128,14 +128,14 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         schedule();
     }
 
-    private void enqueue(GroupId group, PendingTask pendingTask) {
+    private void enqueue(RaftGroupId group, PendingTask pendingTask) {
         synchronized (lock) {
             pending.put(group, pendingTask);
         }
     }
 
     /** Requeues a task unless a newer one has superseded it. */
-    private void defer(GroupId group, PendingTask pendingTask) {
+    private void defer(RaftGroupId group, PendingTask pendingTask) {
         synchronized (lock) {
             pending.putIfAbsent(group, pendingTask);
         }
@@ -148,7 +148,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             }
             scheduled = true;
         }
-        ports.worker().execute(this::runPending);
+        dependencies.worker().execute(this::runPending);
     }
 
     private void runPending() {
@@ -156,8 +156,8 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             return;
         }
         // Read first: a batch taken during replay can hold tasks that later entries cancel.
-        boolean isCaughtUp = ports.isCaughtUp().getAsBoolean();
-        Map<GroupId, PendingTask> batch;
+        boolean isCaughtUp = dependencies.isCaughtUp().getAsBoolean();
+        Map<RaftGroupId, PendingTask> batch;
         synchronized (lock) {
             batch = pending;
             pending = new LinkedHashMap<>();
@@ -170,7 +170,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                 }
             });
             List<PartitionAssignment> toCreate = new ArrayList<>();
-            for (Map.Entry<GroupId, PendingTask> entry : batch.entrySet()) {
+            for (Map.Entry<RaftGroupId, PendingTask> entry : batch.entrySet()) {
                 PartitionAssignment assignment = entry.getValue().assignment();
                 if (entry.getValue().task() != ReplicaTask.CREATE || assignment == null) {
                     continue;
@@ -178,7 +178,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                 if (removing.containsKey(entry.getKey()) || removing.containsValue(directory(assignment))) {
                     defer(entry.getKey(), entry.getValue());
                 } else if (localLogs.containsKey(entry.getKey())) {
-                    ports.images().taskDone(entry.getKey(), ReplicaTask.CREATE);
+                    dependencies.images().taskDone(entry.getKey(), ReplicaTask.CREATE);
                 } else if (isCaughtUp) {
                     toCreate.add(assignment);
                 } else {
@@ -187,11 +187,11 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             }
             createUnlessDiskFull(toCreate, batch);
         } catch (IOException | RuntimeException e) {
-            ports.fatal().accept("failed to create replicas: " + e.getMessage());
+            dependencies.fatal().accept("failed to create replicas: " + e.getMessage());
         }
     }
 
-    private void createUnlessDiskFull(List<PartitionAssignment> assignments, Map<GroupId, PendingTask> batch)
+    private void createUnlessDiskFull(List<PartitionAssignment> assignments, Map<RaftGroupId, PendingTask> batch)
             throws IOException {
         try {
             create(assignments);
@@ -201,7 +201,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                     assignments.size(),
                     DiskFull.rethrowUnlessFull(e).getMessage());
             for (PartitionAssignment assignment : assignments) {
-                GroupId group = assignment.partition().group();
+                RaftGroupId group = assignment.partition().group();
                 defer(group, Objects.requireNonNull(batch.get(group)));
             }
         }
@@ -217,13 +217,13 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         }
         List<GroupDescriptor> descriptors =
                 assignments.stream().map(this::descriptor).toList();
-        RaftSettings raft = ports.raftSettings();
+        RaftSettings raft = dependencies.raftSettings();
         RaftSettings late = raft.withFirstElectionTicks(NON_PREFERRED_ELECTION_TIMEOUTS * raft.electionTicksMax());
-        for (GroupLog log : ports.logs().create(descriptors)) {
-            GroupId group = log.descriptor().group();
+        for (GroupLog log : dependencies.logs().create(descriptors)) {
+            RaftGroupId group = log.descriptor().group();
             start(log, late);
             localLogs.put(group, log);
-            ports.images().taskDone(group, ReplicaTask.CREATE);
+            dependencies.images().taskDone(group, ReplicaTask.CREATE);
         }
         LOG.info("Created {} replicas", descriptors.size());
     }
@@ -235,8 +235,8 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                 assignment.topic(),
                 assignment.topicId(),
                 partition.partition(),
-                ports.self(),
-                partition.configurationFor(ports.self()));
+                dependencies.self(),
+                partition.configurationFor(dependencies.self()));
     }
 
     /** @param nonPreferred the settings to use unless this replica is the preferred leader */
@@ -245,19 +245,19 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             throw new IOException("the log store holds " + log.descriptor() + ", which is not a partition log");
         }
         var voters = log.descriptor().initialConfiguration().voters();
-        boolean preferred = !voters.isEmpty() && voters.getFirst().equals(ports.self());
+        boolean preferred = !voters.isEmpty() && voters.getFirst().equals(dependencies.self());
         RaftSettings raft =
-                preferred ? ports.raftSettings().withFirstElectionTicks(FIRST_ELECTION_TICKS) : nonPreferred;
+                preferred ? dependencies.raftSettings().withFirstElectionTicks(FIRST_ELECTION_TICKS) : nonPreferred;
         factory(log).start(partition, raft);
     }
 
     private ReplicaFactory factory(@Nullable GroupLog log) {
         return log == null
                 ? partitions
-                : ports.internalTopics().getOrDefault(log.descriptor().topic(), partitions);
+                : dependencies.internalTopics().getOrDefault(log.descriptor().topic(), partitions);
     }
 
-    private void remove(GroupId group, PendingTask pendingTask, boolean isCaughtUp) {
+    private void remove(RaftGroupId group, PendingTask pendingTask, boolean isCaughtUp) {
         boolean isReassignment = pendingTask.assignment() != null;
         if (removing.containsKey(group) || (isReassignment && (!isCaughtUp || isMember(group)))) {
             defer(group, pendingTask);
@@ -269,33 +269,33 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                     group,
                     new PartitionId(log.descriptor().topic(), log.descriptor().partition()));
         }
-        Runnable whenStopped = () -> ports.worker().execute(() -> delete(group));
+        Runnable whenStopped = () -> dependencies.worker().execute(() -> delete(group));
         factory(log).stop(group, whenStopped);
     }
 
-    private boolean isMember(GroupId group) {
+    private boolean isMember(RaftGroupId group) {
         return factory(localLogs.get(group)).isMember(group);
     }
 
-    private void delete(GroupId group) {
+    private void delete(RaftGroupId group) {
         if (isClosing) {
             return;
         }
         try {
             if (localLogs.remove(group) != null) {
-                ports.logs().drop(group);
+                dependencies.logs().drop(group);
             }
             // After a crash the log, and with it the topic name, may already be gone.
             partitions.forget(group);
-            for (ReplicaFactory factory : ports.internalTopics().values()) {
+            for (ReplicaFactory factory : dependencies.internalTopics().values()) {
                 factory.forget(group);
             }
-            ports.images().taskDone(group, ReplicaTask.DELETE);
+            dependencies.images().taskDone(group, ReplicaTask.DELETE);
             removing.remove(group);
             LOG.info("removed the replica of {}", group);
             schedule();
         } catch (IOException | RuntimeException e) {
-            ports.fatal().accept("the replica of " + group + " cannot be removed: " + e.getMessage());
+            dependencies.fatal().accept("the replica of " + group + " cannot be removed: " + e.getMessage());
         }
     }
 }

@@ -24,10 +24,10 @@ final class DelayedInits {
         }
     }
 
-    private final PendingMarkers markers;
+    private final MarkerDelivery markers;
     private final List<Delayed> delayed = new ArrayList<>();
 
-    DelayedInits(PendingMarkers markers) {
+    DelayedInits(MarkerDelivery markers) {
         this.markers = markers;
     }
 

@@ -1,14 +1,14 @@
 package dev.balsa.broker.coordinator.transaction;
 
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Carries markers to the leaders of their participants. Thread-safe; never blocks. */
 @FunctionalInterface
 public interface MarkerSender {
-    record Delivery(GroupId participant, TransactionMarker marker) {}
+    record Delivery(RaftGroupId participant, TransactionMarker marker) {}
 
     /**
      * Makes one attempt.

@@ -6,7 +6,7 @@ import dev.balsa.broker.replication.statemachine.StoredState;
 import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
 import dev.balsa.broker.replication.store.StateStore;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +19,7 @@ public final class StoredTransactions extends StoredState<TransactionsState> {
 
     private final byte[] table;
 
-    public StoredTransactions(StateStore store, SnapshotFiles snapshots, GroupId group) {
+    public StoredTransactions(StateStore store, SnapshotFiles snapshots, RaftGroupId group) {
         super(store, snapshots, group, TransactionsState.EMPTY);
         this.table = StateKeys.table(group, IDS);
     }

@@ -15,7 +15,7 @@ import dev.balsa.proto.internal.v1.StoredPendingMarker;
 import dev.balsa.proto.internal.v1.StoredTransactionalId;
 import dev.balsa.proto.internal.v1.StoredWriteRequest;
 import dev.balsa.proto.internal.v1.TransactionLogRecord;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -100,8 +100,8 @@ final class TransactionCodec {
         };
     }
 
-    private static List<Long> values(Set<GroupId> groups) {
-        return groups.stream().map(GroupId::value).toList();
+    private static List<Long> values(Set<RaftGroupId> groups) {
+        return groups.stream().map(RaftGroupId::value).toList();
     }
 
     private static TransactionalId id(StoredTransactionalId message) throws IOException {
@@ -154,8 +154,8 @@ final class TransactionCodec {
         return new WriteRequestId(message.getSequence(), message.getDigest());
     }
 
-    private static TreePSet<GroupId> groups(List<Long> values) {
-        return TreePSet.from(values.stream().map(GroupId::new).toList());
+    private static TreePSet<RaftGroupId> groups(List<Long> values) {
+        return TreePSet.from(values.stream().map(RaftGroupId::new).toList());
     }
 
     private static IOException unknown(String what) {

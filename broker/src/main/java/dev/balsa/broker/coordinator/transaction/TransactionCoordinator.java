@@ -7,7 +7,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.RaftGroup;
@@ -35,7 +35,7 @@ public final class TransactionCoordinator implements Coordinator {
 
     private final int partition;
     private final RaftGroup group;
-    private final TransactionPorts ports;
+    private final TransactionDependencies dependencies;
     private final StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime;
     private final TransactionDeadlines deadlines = new TransactionDeadlines();
     private final Consumer<TransactionalId.Outcome> onEnded;
@@ -44,24 +44,24 @@ public final class TransactionCoordinator implements Coordinator {
     TransactionCoordinator(
             int partition,
             RaftGroup group,
-            TransactionPorts ports,
+            TransactionDependencies dependencies,
             StoredTransactions store,
             Consumer<TransactionalId.Outcome> onEnded) {
         this.onEnded = onEnded;
         this.partition = partition;
         this.group = group;
-        this.ports = ports;
+        this.dependencies = dependencies;
         this.runtime = new StateMachineRuntime<>(
                 group,
                 new Machine(),
                 store,
                 OPTIONS,
-                new StateMachineRuntime.Ports(
-                        ports.worker(),
-                        ports.retention(),
-                        ports.targetAssignments().apply(group.id()),
-                        ports.fatal()));
-        deadlines.observe(runtime.state(), ports.clock().nanos());
+                new StateMachineRuntime.Dependencies(
+                        dependencies.worker(),
+                        dependencies.retention(),
+                        dependencies.targetAssignments().apply(group.id()),
+                        dependencies.fatal()));
+        deadlines.observe(runtime.state(), dependencies.clock().nanos());
     }
 
     @Override
@@ -70,7 +70,7 @@ public final class TransactionCoordinator implements Coordinator {
     }
 
     @Override
-    public GroupId id() {
+    public RaftGroupId id() {
         return group.id();
     }
 
@@ -126,7 +126,7 @@ public final class TransactionCoordinator implements Coordinator {
 
     private void publish(View next) {
         view = next;
-        ports.leadership().onLeaderChange(group.id(), next.term(), next.leaderId());
+        dependencies.leadership().onLeaderChange(group.id(), next.term(), next.leaderId());
     }
 
     private final class Machine implements StateMachine<TransactionsState, TransactionCommand, TransactionRecord> {
@@ -157,7 +157,7 @@ public final class TransactionCoordinator implements Coordinator {
             for (TransactionRecord record : batch.records()) {
                 switch (record) {
                     case TransactionRecord.Stored(TransactionalId id) ->
-                        deadlines.observe(id, ports.clock().nanos());
+                        deadlines.observe(id, dependencies.clock().nanos());
                     case TransactionRecord.Removed(String name) -> deadlines.forget(name);
                 }
             }
@@ -166,7 +166,7 @@ public final class TransactionCoordinator implements Coordinator {
 
         @Override
         public TransactionLeader lead() {
-            return new TransactionLeader(runtime, group::execute, ports, deadlines, onEnded);
+            return new TransactionLeader(runtime, group::execute, dependencies, deadlines, onEnded);
         }
 
         @Override
@@ -184,7 +184,7 @@ public final class TransactionCoordinator implements Coordinator {
 
         @Override
         public void onSnapshotInstalled(TransactionsState before, TransactionsState after) {
-            deadlines.observe(after, ports.clock().nanos());
+            deadlines.observe(after, dependencies.clock().nanos());
         }
 
         @Override

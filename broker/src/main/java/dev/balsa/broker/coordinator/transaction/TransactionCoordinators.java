@@ -12,18 +12,18 @@ public final class TransactionCoordinators extends CoordinatorRegistry<Transacti
     /** The internal topic that stores transactional ids. */
     public static final String TOPIC = "__transactions";
 
-    private final TransactionPorts ports;
+    private final TransactionDependencies dependencies;
     private final Map<Outcome, Long> ended = new ConcurrentHashMap<>();
 
-    public TransactionCoordinators(RaftHost host, TransactionPorts ports) {
-        super(host, ports.stores(), ports.worker(), ports.wallClock());
-        this.ports = ports;
+    public TransactionCoordinators(RaftHost host, TransactionDependencies dependencies) {
+        super(host, dependencies.stores(), dependencies.worker(), dependencies.wallClock());
+        this.dependencies = dependencies;
     }
 
     @Override
     protected TransactionCoordinator create(int partition, RaftGroup group, StoredTransactions store) {
         return new TransactionCoordinator(
-                partition, group, ports, store, outcome -> ended.merge(outcome, 1L, Long::sum));
+                partition, group, dependencies, store, outcome -> ended.merge(outcome, 1L, Long::sum));
     }
 
     /** The number of transactions that this broker has ended with this outcome since it started. */

@@ -13,7 +13,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionalId.Writes;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -156,7 +156,7 @@ final class TransactionDecider {
         }
         TransactionalId begun = id.open() == null ? begin(id) : id;
         Open open = Objects.requireNonNull(begun.open());
-        TreePSet<GroupId> participants = open.participants().plusAll(register.participants());
+        TreePSet<RaftGroupId> participants = open.participants().plusAll(register.participants());
         if (participants.size() > TransactionSettings.MAX_PARTICIPANTS) {
             throw TransactionErrors.tooLarge();
         }

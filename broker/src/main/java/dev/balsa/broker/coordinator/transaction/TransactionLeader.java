@@ -24,9 +24,9 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
     private static final long MAX_EXPIRY_CHECK_MS = 30_000;
 
     private final StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime;
-    private final TransactionPorts ports;
+    private final TransactionDependencies dependencies;
     private final TransactionDeadlines deadlines;
-    private final PendingMarkers markers;
+    private final MarkerDelivery markers;
     private final DelayedInits inits;
     private final Consumer<TransactionalId.Outcome> onEnded;
 
@@ -39,18 +39,18 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
     TransactionLeader(
             StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime,
             Executor eventLoop,
-            TransactionPorts ports,
+            TransactionDependencies dependencies,
             TransactionDeadlines deadlines,
             Consumer<TransactionalId.Outcome> onEnded) {
         this.onEnded = onEnded;
         this.runtime = runtime;
-        this.ports = ports;
+        this.dependencies = dependencies;
         this.deadlines = deadlines;
-        long nowNanos = ports.clock().nanos();
+        long nowNanos = dependencies.clock().nanos();
         checkedNanos = nowNanos;
         expiryCheckedNanos = nowNanos;
-        deadlines.tighten(runtime.state(), ports.wallClock().millis(), nowNanos);
-        markers = new PendingMarkers(ports.markers(), eventLoop, this::onConfirmed, nowNanos);
+        deadlines.tighten(runtime.state(), dependencies.wallClock().millis(), nowNanos);
+        markers = new MarkerDelivery(dependencies.markers(), eventLoop, this::onConfirmed, nowNanos);
         inits = new DelayedInits(markers);
         markers.onCommit(runtime.state().ids().values());
     }
@@ -58,8 +58,8 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
     @Override
     public StateMachine.Round<TransactionsState, TransactionCommand, TransactionRecord> newRound(
             TransactionsState state) {
-        long timeMs = ports.wallClock().millis();
-        TransactionDecider decider = new TransactionDecider(ports.settings(), state, timeMs);
+        long timeMs = dependencies.wallClock().millis();
+        TransactionDecider decider = new TransactionDecider(dependencies.settings(), state, timeMs);
         return new StateMachine.Round<>() {
             @Override
             public Consumer<TransactionsState> decide(TransactionCommand command) throws FailureException {
@@ -70,7 +70,7 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
                 String name = command.request.transactionalId();
                 TransactionalId before = decider.state().find(name);
                 boolean retiresProducerId = before != null
-                        && ports.predatesRecovery().test(before.producer().producerId());
+                        && dependencies.predatesRecovery().test(before.producer().producerId());
                 TransactionReply reply = decider.decide(command.request, command.spareProducerId, retiresProducerId);
                 TransactionalId after = decider.state().find(name);
                 Optional<TransactionalId.Outcome> outcome = outcome(command.request, before, after);
@@ -119,7 +119,7 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
                 && reply instanceof TransactionReply.Next
                 && id != null) {
             inits.completeOrDelay(
-                    command, reply, id.transactionNumber(), ports.clock().nanos());
+                    command, reply, id.transactionNumber(), dependencies.clock().nanos());
         } else {
             command.reply().complete(reply);
         }
@@ -150,11 +150,11 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
         checkedNanos = nowNanos;
         List<TransactionRequest> due = new ArrayList<>(deadlines.overdue(nowNanos));
         due.addAll(markers.completed());
-        long expirationMs = ports.settings().idExpirationMs();
+        long expirationMs = dependencies.settings().idExpirationMs();
         if (nowNanos - expiryCheckedNanos
                 >= TimeUnit.MILLISECONDS.toNanos(Math.min(expirationMs, MAX_EXPIRY_CHECK_MS))) {
             expiryCheckedNanos = nowNanos;
-            long idleSinceMs = ports.retention().clock().now().expiryMs(expirationMs) - expirationMs;
+            long idleSinceMs = dependencies.retention().clock().now().expiryMs(expirationMs) - expirationMs;
             for (TransactionalId id : runtime.state().ids().values()) {
                 if (id.isIdle() && id.updatedAtMs() <= idleSinceMs) {
                     due.add(new TransactionRequest.Expire(id.name(), idleSinceMs));

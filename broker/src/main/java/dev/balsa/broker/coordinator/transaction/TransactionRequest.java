@@ -3,7 +3,7 @@ package dev.balsa.broker.coordinator.transaction;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +34,7 @@ public sealed interface TransactionRequest {
      * @param isByProducer true for an explicit request of the producer, false for one of a participant. A producer that
      *     keeps its epoch must add participants itself, or a delayed write could begin a transaction
      */
-    record Register(TransactionIdentity transaction, List<GroupId> participants, boolean isByProducer)
+    record Register(TransactionIdentity transaction, List<RaftGroupId> participants, boolean isByProducer)
             implements TransactionRequest {
         @Override
         public String transactionalId() {

@@ -2,7 +2,7 @@ package dev.balsa.broker.coordinator.transaction;
 
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +40,7 @@ public record TransactionalId(
     public record Owner(String instanceId, short firstEpoch, int timeoutMs, boolean isUnused) {}
 
     /** @param startedAtMs the coordinator's wall clock */
-    public record Open(long startedAtMs, TreePSet<GroupId> participants) {}
+    public record Open(long startedAtMs, TreePSet<RaftGroupId> participants) {}
 
     public enum Outcome {
         COMMITTED,
@@ -52,7 +52,7 @@ public record TransactionalId(
     /** @param next what the producer continues with */
     public record Ended(ProducerEpoch producer, Outcome outcome, ProducerEpoch next) {}
 
-    public record PendingMarker(TransactionMarker marker, TreePSet<GroupId> participants) {}
+    public record PendingMarker(TransactionMarker marker, TreePSet<RaftGroupId> participants) {}
 
     /**
      * The requests that run a whole transaction.

@@ -16,5 +16,5 @@ public interface ListenerExtension {
     }
 
     /** @throws IOException if the address cannot be bound */
-    Bound bind(ListenerPorts ports) throws IOException;
+    Bound bind(ListenerDependencies dependencies) throws IOException;
 }

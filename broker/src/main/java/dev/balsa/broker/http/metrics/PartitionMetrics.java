@@ -7,7 +7,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.runtime.MultiRaftHost;
@@ -73,8 +73,8 @@ public final class PartitionMetrics implements MetricSource {
 
     private Samples count(MetadataImage image) {
         Samples samples = new Samples();
-        Map<GroupId, ReplicaStats> replicas = host.replicaStats();
-        ReplicaStats controller = replicas.remove(GroupId.METADATA);
+        Map<RaftGroupId, ReplicaStats> replicas = host.replicaStats();
+        ReplicaStats controller = replicas.remove(RaftGroupId.METADATA);
         if (controller != null) {
             samples.add(Metric.CONTROLLER_ACTIVE, controller.role() == Role.LEADER ? 1 : 0);
             samples.add(Metric.CONTROLLER_VOTERS_OUT_OF_SYNC, controller.voters() - controller.inSyncVoters());
@@ -84,7 +84,7 @@ public final class PartitionMetrics implements MetricSource {
         return samples;
     }
 
-    private void collectPartitions(Samples samples, MetadataImage image, Map<GroupId, ReplicaStats> replicas) {
+    private void collectPartitions(Samples samples, MetadataImage image, Map<RaftGroupId, ReplicaStats> replicas) {
         int leaderless = 0;
         int underReplicated = 0;
         int reassigning = 0;
@@ -121,7 +121,7 @@ public final class PartitionMetrics implements MetricSource {
                         .anyMatch(id -> id != identity.brokerId() && !transport.isConnected(id));
     }
 
-    private static void collectRoles(Samples samples, Map<GroupId, ReplicaStats> replicas) {
+    private static void collectRoles(Samples samples, Map<RaftGroupId, ReplicaStats> replicas) {
         Map<Role, Integer> counts =
                 new HashMap<>(Map.of(Role.LEADER, 0, Role.FOLLOWER, 0, Role.CANDIDATE, 0, Role.HALTED, 0));
         for (ReplicaStats replica : replicas.values()) {

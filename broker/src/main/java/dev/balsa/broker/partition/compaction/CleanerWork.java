@@ -5,7 +5,7 @@ import dev.balsa.log.compaction.CompactedPrefix;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.retention.CompactionPolicy;
 import dev.balsa.log.retention.RetentionPolicy;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ final class CleanerWork {
         this.settings = settings;
     }
 
-    GroupId group() {
+    RaftGroupId group() {
         return log.descriptor().group();
     }
 

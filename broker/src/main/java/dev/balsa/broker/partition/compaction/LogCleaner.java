@@ -3,7 +3,7 @@ package dev.balsa.broker.partition.compaction;
 import dev.balsa.broker.replication.time.ClusterClock;
 import dev.balsa.log.io.SyncFailedException;
 import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.io.Closeable;
 import java.io.IOException;
@@ -48,7 +48,7 @@ public final class LogCleaner implements AutoCloseable {
     private final LongSupplier secrets;
     private final Consumer<String> fatal;
 
-    private final Map<GroupId, CleanerWork> replicas = new ConcurrentSkipListMap<>();
+    private final Map<RaftGroupId, CleanerWork> replicas = new ConcurrentSkipListMap<>();
     private final AtomicBoolean isPolling = new AtomicBoolean();
     private final LongAdder passes = new LongAdder();
     private final LongAdder readBytes = new LongAdder();
@@ -105,7 +105,7 @@ public final class LogCleaner implements AutoCloseable {
     }
 
     /** Abandons the replica's work at its next step. */
-    public void remove(GroupId group) {
+    public void remove(RaftGroupId group) {
         replicas.remove(group);
     }
 

@@ -1,6 +1,5 @@
 package dev.balsa.broker.partition.compaction;
 
-import dev.balsa.broker.coordinator.group.state.PendingOffsets.Target;
 import dev.balsa.broker.partition.producerstate.AbortedTransactions;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.CompactionState;

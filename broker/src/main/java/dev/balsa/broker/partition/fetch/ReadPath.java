@@ -4,7 +4,7 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.Callbacks;
-import dev.balsa.broker.partition.common.Leadership;
+import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.producerstate.AbortedBatches;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
@@ -49,7 +49,7 @@ public final class ReadPath {
     private final RaftGroup group;
     private final PartitionLog log;
     private final PartitionId partition;
-    private final Leadership leadership;
+    private final PartitionLeadership leadership;
     private final MonotonicClock clock;
     private final Executor coldReads;
     private final CommittedProducers producers;
@@ -68,7 +68,7 @@ public final class ReadPath {
             RaftGroup group,
             PartitionLog log,
             PartitionId partition,
-            Leadership leadership,
+            PartitionLeadership leadership,
             CommittedProducers producers,
             PartitionSettings settings,
             MonotonicClock clock,

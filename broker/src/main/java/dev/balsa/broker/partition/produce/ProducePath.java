@@ -4,7 +4,7 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.common.Callbacks;
-import dev.balsa.broker.partition.common.Leadership;
+import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.MarkerPayload;
@@ -51,7 +51,7 @@ public final class ProducePath {
     }
 
     private final RaftGroup group;
-    private final Leadership leadership;
+    private final PartitionLeadership leadership;
     private final ProducerDeduplicator deduplicator;
     private final TransactionGate gate;
     private final CommittedProducers producers;
@@ -73,7 +73,7 @@ public final class ProducePath {
 
     public ProducePath(
             RaftGroup group,
-            Leadership leadership,
+            PartitionLeadership leadership,
             CommittedProducers producers,
             PartitionSettings settings,
             MonotonicClock clock,

@@ -10,7 +10,7 @@ import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicOption;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.Map;
 
 /**
@@ -28,7 +28,7 @@ public record ProducePolicy(
     }
 
     /** Returns the policy of a group's topic, or the defaults if the topic was deleted. */
-    public static ProducePolicy of(MetadataImage image, GroupId group, TopicDefaults defaults) {
+    public static ProducePolicy of(MetadataImage image, RaftGroupId group, TopicDefaults defaults) {
         PartitionAssignment assignment = image.partition(group);
         TopicImage topic = assignment == null ? null : image.topic(assignment.topicId());
         Map<String, String> configs = topic == null ? Map.of() : topic.configs();

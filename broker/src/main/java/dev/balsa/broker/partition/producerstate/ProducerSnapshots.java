@@ -2,7 +2,7 @@ package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.broker.replication.statemachine.LazySnapshotReader;
 import dev.balsa.log.entry.AppendState;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.SnapshotChunk;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupSnapshots;
@@ -34,7 +34,7 @@ public final class ProducerSnapshots implements GroupSnapshots {
         boolean fetch(long offset, Runnable whenDurable);
     }
 
-    private final GroupId group;
+    private final RaftGroupId group;
     private final Prefix prefix;
     private final CommittedProducers producers;
     private final ProducerStateStore store;
@@ -43,7 +43,7 @@ public final class ProducerSnapshots implements GroupSnapshots {
     /** The offset up to which the staged snapshot needs the compacted prefix, or 0. */
     private volatile long stagedPrefixOffset;
 
-    public ProducerSnapshots(GroupId group, CommittedProducers producers, ProducerStateStore store, Prefix prefix) {
+    public ProducerSnapshots(RaftGroupId group, CommittedProducers producers, ProducerStateStore store, Prefix prefix) {
         this.prefix = prefix;
         this.group = group;
         this.producers = producers;

@@ -1,13 +1,13 @@
 package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.broker.partition.common.PartitionSettings;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** Periodically saves committed producer state, with at most one write in flight. Event loop only. */
 public final class ProducerStateSaver {
-    private final GroupId group;
+    private final RaftGroupId group;
     private final CommittedProducers producers;
     private final ProducerStateStore store;
     private final Consumer<Runnable> loop;
@@ -20,7 +20,7 @@ public final class ProducerStateSaver {
     private long replacedIndex;
 
     public ProducerStateSaver(
-            GroupId group, CommittedProducers producers, ProducerStateStore store, Consumer<Runnable> loop) {
+            RaftGroupId group, CommittedProducers producers, ProducerStateStore store, Consumer<Runnable> loop) {
         this.group = group;
         this.producers = producers;
         this.store = store;

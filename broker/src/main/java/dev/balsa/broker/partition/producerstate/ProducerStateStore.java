@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition.producerstate;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
 import java.io.IOException;
@@ -17,7 +17,7 @@ public interface ProducerStateStore {
      *
      * @throws IOException if it is unreadable; the group must not start
      */
-    Saved load(GroupId group) throws IOException;
+    Saved load(RaftGroupId group) throws IOException;
 
     /**
      * Writes a change and its applied index atomically, without fsync. Non-blocking. The caller must wait for {@code
@@ -26,13 +26,13 @@ public interface ProducerStateStore {
      * @param whenSaved runs on any thread after the write; never runs if the store fails, which the store reports
      *     itself
      */
-    void save(GroupId group, Change change, Runnable whenSaved);
+    void save(RaftGroupId group, Change change, Runnable whenSaved);
 
     /** The applied index of the group's snapshot file, or 0. Retention must keep all later entries. Thread-safe. */
-    long durableIndex(GroupId group);
+    long durableIndex(RaftGroupId group);
 
     /** Requests a snapshot file of the group's saved state within seconds. Never blocks. */
-    void flushSoon(GroupId group);
+    void flushSoon(RaftGroupId group);
 
     /**
      * Stages the next chunk of an incoming snapshot; position 0 discards earlier chunks. All are durable when the call
@@ -40,26 +40,26 @@ public interface ProducerStateStore {
      *
      * @throws IOException if the write fails or the snapshot is too large
      */
-    void stage(GroupId group, SnapshotChunk chunk) throws IOException;
+    void stage(RaftGroupId group, SnapshotChunk chunk) throws IOException;
 
     /** Returns the fully staged snapshot with this id, or null. Blocking. */
-    byte @Nullable [] staged(GroupId group, EntryId snapshot) throws IOException;
+    byte @Nullable [] staged(RaftGroupId group, EntryId snapshot) throws IOException;
 
     /**
      * Atomically and durably replaces the saved state and discards staged chunks, after any queued saves. Later saves
      * of older state are ignored. Blocking.
      */
-    void replace(GroupId group, Saved state) throws IOException;
+    void replace(RaftGroupId group, Saved state) throws IOException;
 
     /**
      * Like {@link #replace}, but does not block. The state may be older than the saved one.
      *
      * @param whenDurable as {@code whenSaved} of {@link #save}
      */
-    void replaceLater(GroupId group, Saved state, Runnable whenDurable);
+    void replaceLater(RaftGroupId group, Saved state, Runnable whenDurable);
 
     /** Deletes the group's state, after any queued saves. Blocking. */
-    void delete(GroupId group) throws IOException;
+    void delete(RaftGroupId group) throws IOException;
 
     /** @param appliedIndex the last entry reflected in the state, or 0 */
     record Saved(

@@ -8,7 +8,7 @@ import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.replication.store.StateStore.Family;
 import dev.balsa.log.io.DiskFull;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
 import java.io.IOException;
@@ -54,9 +54,9 @@ public final class StoredProducers implements ProducerStateStore {
     private final SnapshotFiles snapshots;
 
     /** The applied index of the last installed snapshot, by group. */
-    private final Map<GroupId, Long> replaced = new ConcurrentHashMap<>();
+    private final Map<RaftGroupId, Long> replaced = new ConcurrentHashMap<>();
 
-    private final Set<GroupId> snapshotsDue = new ConcurrentSkipListSet<>();
+    private final Set<RaftGroupId> snapshotsDue = new ConcurrentSkipListSet<>();
     private final AtomicBoolean isSnapshotting = new AtomicBoolean();
 
     /**
@@ -71,7 +71,7 @@ public final class StoredProducers implements ProducerStateStore {
     }
 
     @Override
-    public Saved load(GroupId group) throws IOException {
+    public Saved load(RaftGroupId group) throws IOException {
         Saved saved = read(group);
         Checkpoint<byte[]> snapshot = snapshots.read(group);
         if (snapshot != null && snapshot.index() > saved.appliedIndex()) {
@@ -81,7 +81,7 @@ public final class StoredProducers implements ProducerStateStore {
         return saved;
     }
 
-    private Saved read(GroupId group) throws IOException {
+    private Saved read(RaftGroupId group) throws IOException {
         byte[] applied = store.get(Family.PRODUCERS, StateKeys.applied(group));
         if (applied == null) {
             return Saved.NONE;
@@ -98,7 +98,7 @@ public final class StoredProducers implements ProducerStateStore {
                         .orElse(CompactionState.NONE));
     }
 
-    private <T> List<T> rows(GroupId group, byte table, Function<byte[], T> decoder) throws IOException {
+    private <T> List<T> rows(RaftGroupId group, byte table, Function<byte[], T> decoder) throws IOException {
         List<T> rows = new ArrayList<>();
         store.scan(Family.PRODUCERS, StateKeys.table(group, table), (key, value) -> {
             try {
@@ -111,7 +111,7 @@ public final class StoredProducers implements ProducerStateStore {
     }
 
     @Override
-    public void save(GroupId group, Change change, Runnable whenSaved) {
+    public void save(RaftGroupId group, Change change, Runnable whenSaved) {
         writer.execute(() -> {
             try {
                 write(group, change);
@@ -129,7 +129,7 @@ public final class StoredProducers implements ProducerStateStore {
         });
     }
 
-    private void write(GroupId group, Change change) throws IOException {
+    private void write(RaftGroupId group, Change change) throws IOException {
         if (change.appliedIndex() < replaced.getOrDefault(group, 0L)) {
             // The change predates the installed snapshot.
             return;
@@ -137,7 +137,7 @@ public final class StoredProducers implements ProducerStateStore {
         store.write(add(new StateBatch(), group, change));
     }
 
-    private static StateBatch add(StateBatch batch, GroupId group, Change change) {
+    private static StateBatch add(StateBatch batch, RaftGroupId group, Change change) {
         add(batch, group, PRODUCER, change.producers(), ProducerState::producerId, ProducerState::encode);
         add(batch, group, TRANSACTION, change.transactions(), TransactionState::producerId, TransactionState::encode);
         add(batch, group, ABORTED, change.aborted(), AbortedChunk::key, AbortedChunk::encode);
@@ -152,7 +152,7 @@ public final class StoredProducers implements ProducerStateStore {
 
     private static <T> void add(
             StateBatch batch,
-            GroupId group,
+            RaftGroupId group,
             byte table,
             RowChanges<T> rows,
             ToLongFunction<T> keyOf,
@@ -166,12 +166,12 @@ public final class StoredProducers implements ProducerStateStore {
     }
 
     @Override
-    public long durableIndex(GroupId group) {
+    public long durableIndex(RaftGroupId group) {
         return snapshots.index(group);
     }
 
     @Override
-    public void flushSoon(GroupId group) {
+    public void flushSoon(RaftGroupId group) {
         snapshotsDue.add(group);
     }
 
@@ -180,7 +180,7 @@ public final class StoredProducers implements ProducerStateStore {
         if (snapshotsDue.isEmpty() || !isSnapshotting.compareAndSet(false, true)) {
             return;
         }
-        for (GroupId group : snapshotsDue) {
+        for (RaftGroupId group : snapshotsDue) {
             inBackground("the producer snapshot of " + group + " cannot be written", () -> {
                 snapshotsDue.remove(group);
                 Saved saved = read(group);
@@ -192,7 +192,7 @@ public final class StoredProducers implements ProducerStateStore {
         writer.execute(() -> isSnapshotting.set(false));
     }
 
-    private void writeSnapshot(GroupId group, Saved state) throws IOException {
+    private void writeSnapshot(RaftGroupId group, Saved state) throws IOException {
         snapshots.write(group, state.appliedIndex(), ProducerSnapshotCodec.encode(state));
     }
 
@@ -215,7 +215,7 @@ public final class StoredProducers implements ProducerStateStore {
     }
 
     @Override
-    public void stage(GroupId group, SnapshotChunk chunk) throws IOException {
+    public void stage(RaftGroupId group, SnapshotChunk chunk) throws IOException {
         if (chunk.end() > MAX_STAGED_BYTES) {
             throw new IOException("the producer state of " + group + " has over " + MAX_STAGED_BYTES + " bytes");
         }
@@ -223,17 +223,17 @@ public final class StoredProducers implements ProducerStateStore {
     }
 
     @Override
-    public byte @Nullable [] staged(GroupId group, EntryId snapshot) throws IOException {
+    public byte @Nullable [] staged(RaftGroupId group, EntryId snapshot) throws IOException {
         return staging(group).read(snapshot);
     }
 
     @Override
-    public void replace(GroupId group, Saved state) throws IOException {
+    public void replace(RaftGroupId group, Saved state) throws IOException {
         runOnWriter(() -> writeReplacement(group, state));
     }
 
     @Override
-    public void replaceLater(GroupId group, Saved state, Runnable whenDurable) {
+    public void replaceLater(RaftGroupId group, Saved state, Runnable whenDurable) {
         writer.execute(() -> {
             try {
                 writeReplacement(group, state);
@@ -245,7 +245,7 @@ public final class StoredProducers implements ProducerStateStore {
         });
     }
 
-    private void writeReplacement(GroupId group, Saved state) throws IOException {
+    private void writeReplacement(RaftGroupId group, Saved state) throws IOException {
         writeSnapshot(group, state);
         StateBatch batch = replacement(group, state);
         staging(group).discard(batch);
@@ -254,7 +254,7 @@ public final class StoredProducers implements ProducerStateStore {
         replaced.put(group, state.appliedIndex());
     }
 
-    private static StateBatch replacement(GroupId group, Saved state) {
+    private static StateBatch replacement(RaftGroupId group, Saved state) {
         StateBatch batch = new StateBatch();
         for (byte table : new byte[] {PRODUCER, TRANSACTION, ABORTED, COMPACTION}) {
             byte[] all = StateKeys.table(group, table);
@@ -263,13 +263,13 @@ public final class StoredProducers implements ProducerStateStore {
         return add(batch, group, state.asChange());
     }
 
-    private StagedSnapshot staging(GroupId group) {
+    private StagedSnapshot staging(RaftGroupId group) {
         return new StagedSnapshot(
                 store, Family.PRODUCERS, StateKeys.table(group, STAGED), StateKeys.table(group, STAGED_FOR));
     }
 
     @Override
-    public void delete(GroupId group) throws IOException {
+    public void delete(RaftGroupId group) throws IOException {
         runOnWriter(() -> {
             byte[] prefix = StateKeys.group(group);
             store.write(new StateBatch().deleteRange(Family.PRODUCERS, prefix, StateKeys.after(prefix)));

@@ -2,7 +2,7 @@ package dev.balsa.broker.partition.retention;
 
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.partition.common.Leadership;
+import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.produce.ProducePath;
 import dev.balsa.broker.replication.retention.ControlLog;
 import dev.balsa.broker.replication.retention.ControlProposal;
@@ -41,7 +41,7 @@ public final class ControlPath implements ControlLog {
     private record Appended(long index, int term, Callback callback) {}
 
     private final RaftGroup group;
-    private final Leadership leadership;
+    private final PartitionLeadership leadership;
 
     /** By token. Raft accepts or rejects each proposal within the same event loop iteration. */
     private final Map<Long, Callback> proposing = new HashMap<>();
@@ -49,7 +49,7 @@ public final class ControlPath implements ControlLog {
     private final ArrayDeque<Appended> uncommitted = new ArrayDeque<>();
     private long lastToken;
 
-    public ControlPath(RaftGroup group, Leadership leadership) {
+    public ControlPath(RaftGroup group, PartitionLeadership leadership) {
         this.group = group;
         this.leadership = leadership;
     }

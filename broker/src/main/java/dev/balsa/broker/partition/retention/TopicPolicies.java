@@ -10,7 +10,7 @@ import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.metadata.TopicOption;
 import dev.balsa.log.retention.CompactionPolicy;
 import dev.balsa.log.retention.RetentionPolicy;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -29,8 +29,8 @@ public final class TopicPolicies {
     }
 
     /** The supplier returns empty while the group is unknown and after its topic is deleted. */
-    public Supplier<Optional<RetentionPolicy>> of(GroupId group) {
-        if (group.equals(GroupId.METADATA)) {
+    public Supplier<Optional<RetentionPolicy>> of(RaftGroupId group) {
+        if (group.equals(RaftGroupId.METADATA)) {
             return () -> Optional.of(stateLogPolicy);
         }
         return () -> {

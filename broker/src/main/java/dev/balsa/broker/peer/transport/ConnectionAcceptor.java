@@ -21,15 +21,15 @@ import java.util.function.IntConsumer;
 final class ConnectionAcceptor implements BindableService {
     private record Key(int brokerId, ConnectionType type) {}
 
-    private final TransportPorts ports;
+    private final TransportDependencies dependencies;
     private final PeerListener listener;
     private final IntConsumer onPeerConnected;
     private final Map<Key, InboundConnection> connections = new ConcurrentHashMap<>();
     private volatile boolean isClosed;
 
     /** @param onPeerConnected receives the broker id of each accepted connection */
-    ConnectionAcceptor(TransportPorts ports, PeerListener listener, IntConsumer onPeerConnected) {
-        this.ports = ports;
+    ConnectionAcceptor(TransportDependencies dependencies, PeerListener listener, IntConsumer onPeerConnected) {
+        this.dependencies = dependencies;
         this.listener = listener;
         this.onPeerConnected = onPeerConnected;
     }
@@ -45,19 +45,19 @@ final class ConnectionAcceptor implements BindableService {
     }
 
     PeerIdentity self() {
-        return ports.self();
+        return dependencies.self();
     }
 
     TransportSettings settings() {
-        return ports.settings();
+        return dependencies.settings();
     }
 
     TransportCounters counters() {
-        return ports.counters();
+        return dependencies.counters();
     }
 
     LeadershipTable leaderships() {
-        return ports.leaderships();
+        return dependencies.leaderships();
     }
 
     PeerListener listener() {
@@ -98,7 +98,7 @@ final class ConnectionAcceptor implements BindableService {
     }
 
     PeerAdmission admission() {
-        return ports.admission();
+        return dependencies.admission();
     }
 
     void disconnect(int brokerId) {

@@ -2,7 +2,7 @@ package dev.balsa.broker.peer.transport;
 
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.common.net.Endpoint;
-import dev.balsa.proto.internal.v1.DirectoryHistory;
+import dev.balsa.proto.internal.v1.DirectoryLineage;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import dev.balsa.proto.internal.v1.DiscoveryServiceGrpc;
 import dev.balsa.proto.internal.v1.NodeState;
@@ -89,7 +89,7 @@ public final class DiscoveryService extends DiscoveryServiceGrpc.DiscoveryServic
             var _ = URI.create("dns://" + Endpoint.parse(state.getEndpoint()));
             if (!state.getClusterId().isEmpty()) {
                 ControllerVoter.parseAll(state.getInitialControllersList());
-                validate(state.getHistory());
+                validate(state.getLineage());
                 state.getKnownList().forEach(DiscoveryService::validate);
             }
             return Status.OK;
@@ -98,10 +98,10 @@ public final class DiscoveryService extends DiscoveryServiceGrpc.DiscoveryServic
         }
     }
 
-    private static void validate(DirectoryHistory history) {
-        List<DirectoryStart> starts = history.getStartsList();
+    private static void validate(DirectoryLineage lineage) {
+        List<DirectoryStart> starts = lineage.getStartsList();
         if (starts.isEmpty() || starts.getLast().getNumber() - starts.getFirst().getNumber() != starts.size() - 1) {
-            throw new IllegalArgumentException("the starts of node " + history.getNodeId() + " are not consecutive");
+            throw new IllegalArgumentException("the starts of node " + lineage.getNodeId() + " are not consecutive");
         }
     }
 }

@@ -4,7 +4,7 @@ import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.proto.internal.v1.LeadershipClaim;
 import dev.balsa.proto.internal.v1.PeerFrame;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupMessage;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -27,7 +27,7 @@ final class FrameQueue {
     private final long maxBytes;
     private final AtomicLong reservedBytes = new AtomicLong();
     private final ArrayDeque<GroupMessage> messages = new ArrayDeque<>();
-    private final SortedSet<GroupId> claims = new TreeSet<>();
+    private final SortedSet<RaftGroupId> claims = new TreeSet<>();
 
     FrameQueue(TransportSettings settings, LeadershipTable leaderships, int selfId, long maxBytes) {
         this.settings = settings;
@@ -54,7 +54,7 @@ final class FrameQueue {
         messages.addAll(batch);
     }
 
-    void claim(Collection<GroupId> groups) {
+    void claim(Collection<RaftGroupId> groups) {
         claims.addAll(groups);
     }
 
@@ -89,7 +89,7 @@ final class FrameQueue {
             release(size);
             bytes += size;
         }
-        Iterator<GroupId> waiting = claims.iterator();
+        Iterator<RaftGroupId> waiting = claims.iterator();
         while (waiting.hasNext() && frame.getClaimsCount() < MAX_CLAIMS_PER_FRAME) {
             addClaim(frame, waiting.next());
             waiting.remove();
@@ -98,7 +98,7 @@ final class FrameQueue {
     }
 
     /** Reads the current leadership, so that a claim is skipped if leadership was lost while it was queued. */
-    private void addClaim(PeerFrame.Builder frame, GroupId group) {
+    private void addClaim(PeerFrame.Builder frame, RaftGroupId group) {
         Leadership leadership = leaderships.leadership(group);
         if (leadership != null && leadership.brokerId() == selfId) {
             frame.addClaims(LeadershipClaim.newBuilder()

@@ -3,7 +3,7 @@ package dev.balsa.broker.peer.transport;
 import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.common.net.Endpoint;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupMessage;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.PeerListener;
@@ -29,7 +29,7 @@ public final class GrpcPeerTransport implements PeerTransport {
     private static final long MAINTENANCE_MS = 100;
 
     private final PeerAddresses addresses;
-    private final TransportPorts ports;
+    private final TransportDependencies dependencies;
     private final Map<Integer, PeerLink> links = new ConcurrentHashMap<>();
     private final Set<Integer> unknownPeers = ConcurrentHashMap.newKeySet();
     private volatile @Nullable PeerListener listener;
@@ -51,7 +51,7 @@ public final class GrpcPeerTransport implements PeerTransport {
             MonotonicClock clock,
             RandomGenerator random) {
         this.addresses = addresses;
-        this.ports = new TransportPorts(
+        this.dependencies = new TransportDependencies(
                 self, admission, settings, clock, random, leaderships, channels, new TransportCounters(), scheduler);
         leaderships.addListener(this::onLeaderChange);
     }
@@ -64,10 +64,10 @@ public final class GrpcPeerTransport implements PeerTransport {
      */
     public BindableService start(PeerListener peerListener) {
         listener = peerListener;
-        ConnectionAcceptor accepting = new ConnectionAcceptor(ports, peerListener, this::onPeerConnected);
+        ConnectionAcceptor accepting = new ConnectionAcceptor(dependencies, peerListener, this::onPeerConnected);
         acceptor = accepting;
         onAddressesChanged();
-        var _ = ports.scheduler()
+        var _ = dependencies.scheduler()
                 .scheduleWithFixedDelay(
                         () -> links.values().forEach(PeerLink::maintain),
                         MAINTENANCE_MS,
@@ -92,8 +92,8 @@ public final class GrpcPeerTransport implements PeerTransport {
             }
         }
         current.forEach((brokerId, address) -> {
-            if (brokerId != ports.self().brokerId()) {
-                PeerLink link = links.computeIfAbsent(brokerId, id -> new PeerLink(id, ports, peerListener));
+            if (brokerId != dependencies.self().brokerId()) {
+                PeerLink link = links.computeIfAbsent(brokerId, id -> new PeerLink(id, dependencies, peerListener));
                 if (unknownPeers.remove(brokerId)) {
                     link.markDropped();
                 }
@@ -107,7 +107,7 @@ public final class GrpcPeerTransport implements PeerTransport {
         PeerLink link = links.get(brokerId);
         if (link == null) {
             // The peer becomes reachable once the metadata contains its address.
-            ports.counters().droppedNotConnected.add(messages.size());
+            dependencies.counters().droppedNotConnected.add(messages.size());
             unknownPeers.add(brokerId);
             return;
         }
@@ -137,14 +137,14 @@ public final class GrpcPeerTransport implements PeerTransport {
     }
 
     public TransportCounters counters() {
-        return ports.counters();
+        return dependencies.counters();
     }
 
     /** Closes all inbound and outbound connections. The caller owns the peer listener and the network threads. */
     @Override
     public synchronized void close() {
         isClosed = true;
-        ports.scheduler().shutdown();
+        dependencies.scheduler().shutdown();
         links.values().forEach(PeerLink::close);
         ConnectionAcceptor accepting = acceptor;
         if (accepting != null) {
@@ -159,10 +159,10 @@ public final class GrpcPeerTransport implements PeerTransport {
         }
     }
 
-    private void onLeaderChange(GroupId group) {
-        Leadership leadership = ports.leaderships().leadership(group);
-        if (leadership != null && leadership.brokerId() == ports.self().brokerId()) {
-            List<GroupId> claims = List.of(group);
+    private void onLeaderChange(RaftGroupId group) {
+        Leadership leadership = dependencies.leaderships().leadership(group);
+        if (leadership != null && leadership.brokerId() == dependencies.self().brokerId()) {
+            List<RaftGroupId> claims = List.of(group);
             links.values().forEach(link -> link.claim(claims));
         }
     }

@@ -2,7 +2,7 @@ package dev.balsa.broker.peer.transport;
 
 import dev.balsa.proto.internal.v1.Heartbeats;
 import dev.balsa.proto.internal.v1.PeerFrame;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.message.RaftMessage;
@@ -90,11 +90,11 @@ final class HeartbeatMapper {
         }
     }
 
-    private static GroupId group(long id) throws MalformedFrameException {
+    private static RaftGroupId group(long id) throws MalformedFrameException {
         if (id < 0) {
             throw new MalformedFrameException("group id " + id + " is negative");
         }
-        return new GroupId(id);
+        return new RaftGroupId(id);
     }
 
     private static int toInt(long number) throws MalformedFrameException {

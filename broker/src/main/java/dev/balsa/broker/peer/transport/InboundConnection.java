@@ -6,7 +6,7 @@ import dev.balsa.proto.internal.v1.LaneResponse;
 import dev.balsa.proto.internal.v1.LeadershipClaim;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerHello;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupMessage;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -119,7 +119,7 @@ final class InboundConnection implements StreamObserver<LaneRequest> {
             return;
         }
         for (LeadershipClaim claim : frame.getClaimsList()) {
-            acceptor.leaderships().observe(new GroupId(claim.getGroupId()), claim.getTerm(), sender.brokerId());
+            acceptor.leaderships().observe(new RaftGroupId(claim.getGroupId()), claim.getTerm(), sender.brokerId());
         }
         if (messages.isEmpty()) {
             call.request(1);

@@ -15,7 +15,7 @@ import dev.balsa.proto.internal.v1.PreVoteResponse;
 import dev.balsa.proto.internal.v1.TimeoutNow;
 import dev.balsa.proto.internal.v1.VoteRequest;
 import dev.balsa.proto.internal.v1.VoteResponse;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.message.RaftMessage;
@@ -92,7 +92,7 @@ final class MessageMapper {
             throw new MalformedFrameException("group id " + wire.getGroupId() + " is negative");
         }
         ReplicaId to = new ReplicaId(selfBrokerId, receiver(wire));
-        return new GroupMessage(new GroupId(wire.getGroupId()), from, to, message(wire));
+        return new GroupMessage(new RaftGroupId(wire.getGroupId()), from, to, message(wire));
     }
 
     private static RaftMessage message(dev.balsa.proto.internal.v1.GroupMessage wire) throws MalformedFrameException {

@@ -5,7 +5,7 @@ import dev.balsa.common.net.Endpoint;
 import dev.balsa.common.tls.HandshakeErrors;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerHello;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupMessage;
 import io.grpc.Status;
 import java.lang.System.Logger.Level;
@@ -45,7 +45,7 @@ final class OutboundConnection implements PeerStream.Listener {
 
     private final int peerId;
     private final ConnectionType type;
-    private final TransportPorts ports;
+    private final TransportDependencies dependencies;
     private final Listener listener;
     private final Backoff backoff;
     private final FrameQueue queue;
@@ -63,17 +63,17 @@ final class OutboundConnection implements PeerStream.Listener {
     private String lastRejection = "";
     private volatile boolean isUp;
 
-    OutboundConnection(int peerId, ConnectionType type, TransportPorts ports, Listener listener) {
-        TransportSettings settings = ports.settings();
+    OutboundConnection(int peerId, ConnectionType type, TransportDependencies dependencies, Listener listener) {
+        TransportSettings settings = dependencies.settings();
         this.peerId = peerId;
         this.type = type;
-        this.ports = ports;
+        this.dependencies = dependencies;
         this.listener = listener;
-        this.nextWarningNanos = ports.clock().nanos() + FIRST_WARNING_NANOS;
+        this.nextWarningNanos = dependencies.clock().nanos() + FIRST_WARNING_NANOS;
         this.backoff = new Backoff(
-                settings.reconnectMin().toMillis(), settings.reconnectMax().toMillis(), ports.random());
+                settings.reconnectMin().toMillis(), settings.reconnectMax().toMillis(), dependencies.random());
         int maxBytes = type == ConnectionType.DATA ? settings.dataQueueBytes() : settings.controlQueueBytes();
-        this.queue = new FrameQueue(settings, ports.leaderships(), ports.self().brokerId(), maxBytes);
+        this.queue = new FrameQueue(settings, dependencies.leaderships(), dependencies.self().brokerId(), maxBytes);
     }
 
     ConnectionType type() {
@@ -86,7 +86,7 @@ final class OutboundConnection implements PeerStream.Listener {
 
     void send(List<GroupMessage> messages) {
         if (!isUp) {
-            recordDrop(messages.size(), ports.counters().droppedNotConnected);
+            recordDrop(messages.size(), dependencies.counters().droppedNotConnected);
             return;
         }
         long bytes = 0;
@@ -94,7 +94,7 @@ final class OutboundConnection implements PeerStream.Listener {
             bytes += MessageMapper.maxEncodedBytes(message.message());
         }
         if (!queue.tryReserve(bytes)) {
-            recordDrop(messages.size(), ports.counters().droppedQueueFull);
+            recordDrop(messages.size(), dependencies.counters().droppedQueueFull);
             return;
         }
         tasks.submit(() -> {
@@ -111,7 +111,7 @@ final class OutboundConnection implements PeerStream.Listener {
      * Announces that this broker leads the groups. Skipped while disconnected, since each new connection sends all
      * claims.
      */
-    void claim(Collection<GroupId> groups) {
+    void claim(Collection<RaftGroupId> groups) {
         tasks.submit(() -> {
             if (state == State.UP) {
                 queue.claim(groups);
@@ -157,14 +157,14 @@ final class OutboundConnection implements PeerStream.Listener {
     /** Times out stalled handshakes and sends keepalive frames. Call it several times per second. */
     void maintain() {
         tasks.submit(() -> {
-            long now = ports.clock().nanos();
+            long now = dependencies.clock().nanos();
             if (state == State.CONNECTING
                     && now - connectingSinceNanos
-                            > ports.settings().handshakeTimeout().toNanos()) {
+                            > dependencies.settings().handshakeTimeout().toNanos()) {
                 closeAndRetry("the handshake timed out", DisconnectReason.OTHER);
             } else if (state == State.UP
                     && type == ConnectionType.CONTROL
-                    && now - lastSentNanos > ports.settings().idlePingInterval().toNanos()
+                    && now - lastSentNanos > dependencies.settings().idlePingInterval().toNanos()
                     && isWritable()) {
                 transmit(PeerFrame.newBuilder().setAlive(true).build());
             }
@@ -188,10 +188,10 @@ final class OutboundConnection implements PeerStream.Listener {
             if (from != stream || state != State.CONNECTING) {
                 return;
             }
-            Status rejection = PeerHandshake.validate(hello, ports.self(), peerId);
+            Status rejection = PeerHandshake.validate(hello, dependencies.self(), peerId);
             if (rejection != null) {
                 onFailure(rejection);
-            } else if (ports.admission().admits(hello)) {
+            } else if (dependencies.admission().admits(hello)) {
                 onEstablished();
             } else {
                 onFailure(PeerHandshake.NOT_ADMITTED);
@@ -226,10 +226,10 @@ final class OutboundConnection implements PeerStream.Listener {
         }
         attempt++;
         state = State.CONNECTING;
-        connectingSinceNanos = ports.clock().nanos();
-        PeerStream opened = new PeerStream(ports.channels().open(target), this);
+        connectingSinceNanos = dependencies.clock().nanos();
+        PeerStream opened = new PeerStream(dependencies.channels().open(target), this);
         stream = opened;
-        opened.open(ports.admission().stamp(PeerHandshake.hello(ports.self(), type)));
+        opened.open(dependencies.admission().stamp(PeerHandshake.hello(dependencies.self(), type)));
     }
 
     private void onEstablished() {
@@ -238,10 +238,10 @@ final class OutboundConnection implements PeerStream.Listener {
         isPeerSeen = false;
         retries = 0;
         lastRejection = "";
-        lastSentNanos = ports.clock().nanos();
+        lastSentNanos = dependencies.clock().nanos();
         LOG.log(Level.INFO, () -> "The " + type + " connection to broker " + peerId + " at " + address + " is up");
         if (type == ConnectionType.CONTROL) {
-            queue.claim(ports.leaderships().ownClaims().keySet());
+            queue.claim(dependencies.leaderships().ownClaims().keySet());
         }
         listener.onConnected(this);
         drainQueue();
@@ -262,8 +262,8 @@ final class OutboundConnection implements PeerStream.Listener {
         PeerStream current = stream;
         if (current != null) {
             current.send(frame);
-            lastSentNanos = ports.clock().nanos();
-            ports.counters().framesSent.increment();
+            lastSentNanos = dependencies.clock().nanos();
+            dependencies.counters().framesSent.increment();
         }
     }
 
@@ -287,8 +287,8 @@ final class OutboundConnection implements PeerStream.Listener {
         disconnect(reason);
         dropQueue();
         if (wasUp) {
-            ports.counters().connectionsLost.increment();
-            nextWarningNanos = ports.clock().nanos() + FIRST_WARNING_NANOS;
+            dependencies.counters().connectionsLost.increment();
+            nextWarningNanos = dependencies.clock().nanos() + FIRST_WARNING_NANOS;
             LOG.log(Level.INFO, () -> "The " + type + " connection to broker " + peerId + " was lost: " + reason);
         }
         if (wasTried) {
@@ -299,7 +299,7 @@ final class OutboundConnection implements PeerStream.Listener {
     }
 
     private void warnUnreachable(String reason) {
-        long now = ports.clock().nanos();
+        long now = dependencies.clock().nanos();
         if (type == ConnectionType.CONTROL && now - nextWarningNanos >= 0) {
             nextWarningNanos = now + WARNING_INTERVAL_NANOS;
             LOG.log(
@@ -320,7 +320,7 @@ final class OutboundConnection implements PeerStream.Listener {
             return;
         }
         long scheduledAfter = attempt;
-        ports.schedule(
+        dependencies.schedule(
                 pauseNanos,
                 () -> tasks.submit(() -> {
                     if (state == State.WAITING && attempt == scheduledAfter) {
@@ -340,7 +340,7 @@ final class OutboundConnection implements PeerStream.Listener {
     private void dropQueue() {
         int count = queue.clear();
         if (count > 0) {
-            recordDrop(count, ports.counters().droppedNotConnected);
+            recordDrop(count, dependencies.counters().droppedNotConnected);
         }
     }
 

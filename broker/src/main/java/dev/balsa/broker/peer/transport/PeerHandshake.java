@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerHandshake {
 
     static final Status NOT_ADMITTED =
-            Status.UNAVAILABLE.withDescription("the history of the data directory has not been verified");
+            Status.UNAVAILABLE.withDescription("the lineage of the data directory has not been verified");
 
     private PeerHandshake() {}
 

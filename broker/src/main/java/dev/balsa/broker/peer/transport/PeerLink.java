@@ -1,7 +1,7 @@
 package dev.balsa.broker.peer.transport;
 
 import dev.balsa.common.net.Endpoint;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupMessage;
 import dev.balsa.raft.runtime.PeerListener;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ final class PeerLink implements OutboundConnection.Listener {
     private static final long REPORT_PAUSE_DOWN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final int peerId;
-    private final TransportPorts ports;
+    private final TransportDependencies dependencies;
     private final PeerListener listener;
     private final OutboundConnection control;
     private final OutboundConnection data;
@@ -28,13 +28,13 @@ final class PeerLink implements OutboundConnection.Listener {
     private final AtomicBoolean isDropUnreported = new AtomicBoolean();
     private final AtomicLong lastReportNanos;
 
-    PeerLink(int peerId, TransportPorts ports, PeerListener listener) {
+    PeerLink(int peerId, TransportDependencies dependencies, PeerListener listener) {
         this.peerId = peerId;
-        this.ports = ports;
+        this.dependencies = dependencies;
         this.listener = listener;
-        this.lastReportNanos = new AtomicLong(ports.clock().nanos() - REPORT_PAUSE_DOWN_NANOS);
-        this.control = new OutboundConnection(peerId, ConnectionType.CONTROL, ports, this);
-        this.data = new OutboundConnection(peerId, ConnectionType.DATA, ports, this);
+        this.lastReportNanos = new AtomicLong(dependencies.clock().nanos() - REPORT_PAUSE_DOWN_NANOS);
+        this.control = new OutboundConnection(peerId, ConnectionType.CONTROL, dependencies, this);
+        this.data = new OutboundConnection(peerId, ConnectionType.DATA, dependencies, this);
     }
 
     boolean isUp() {
@@ -51,8 +51,8 @@ final class PeerLink implements OutboundConnection.Listener {
         List<GroupMessage> forData = new ArrayList<>();
         for (GroupMessage message : messages) {
             if (MessageMapper.maxEncodedBytes(message.message())
-                    > ports.settings().messageMaxBytes()) {
-                ports.counters().droppedTooLarge.increment();
+                    > dependencies.settings().messageMaxBytes()) {
+                dependencies.counters().droppedTooLarge.increment();
                 onMessagesDropped(data);
             } else {
                 (ConnectionType.of(message.message()) == ConnectionType.DATA ? forData : forControl).add(message);
@@ -71,7 +71,7 @@ final class PeerLink implements OutboundConnection.Listener {
         isDropUnreported.set(true);
     }
 
-    void claim(Collection<GroupId> groups) {
+    void claim(Collection<RaftGroupId> groups) {
         control.claim(groups);
     }
 
@@ -131,7 +131,7 @@ final class PeerLink implements OutboundConnection.Listener {
     }
 
     private void reportDrops(boolean isUrgent) {
-        long now = ports.clock().nanos();
+        long now = dependencies.clock().nanos();
         long last = lastReportNanos.get();
         long pause = data.isUp() ? REPORT_PAUSE_UP_NANOS : REPORT_PAUSE_DOWN_NANOS;
         boolean isDue = isUrgent || now - last >= pause;

@@ -1,6 +1,6 @@
 package dev.balsa.broker.replication.leadership;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -14,7 +14,7 @@ import java.util.Map;
  */
 public final class ElectionHistory {
     /** @param atMs in epoch milliseconds */
-    public record Change(long atMs, GroupId group, int term, int previousLeaderId, int leaderId) {}
+    public record Change(long atMs, RaftGroupId group, int term, int previousLeaderId, int leaderId) {}
 
     /**
      * @param sinceMs when the history began, or the time of the last change that it discarded
@@ -25,7 +25,7 @@ public final class ElectionHistory {
     private final LeadershipTable table;
     private final InstantSource wallClock;
     private final int maxChanges;
-    private final Map<GroupId, Leadership> lastLeaders = new HashMap<>();
+    private final Map<RaftGroupId, Leadership> lastLeaders = new HashMap<>();
     private final Deque<Change> changes = new ArrayDeque<>();
     private long sinceMs;
 
@@ -37,7 +37,7 @@ public final class ElectionHistory {
         sinceMs = wallClock.millis();
     }
 
-    public synchronized void onChange(GroupId group) {
+    public synchronized void onChange(RaftGroupId group) {
         Leadership current = table.leadership(group);
         if (current == null || !current.isKnown()) {
             return;
@@ -52,7 +52,7 @@ public final class ElectionHistory {
     }
 
     /** Forgets the leader of a deleted group. */
-    public synchronized void remove(GroupId group) {
+    public synchronized void remove(RaftGroupId group) {
         lastLeaders.remove(group);
     }
 

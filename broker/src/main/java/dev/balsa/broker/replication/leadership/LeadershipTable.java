@@ -1,6 +1,6 @@
 package dev.balsa.broker.replication.leadership;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 public final class LeadershipTable {
     private final int selfId;
     private final int maxGroups;
-    private final Map<GroupId, Leadership> byGroup = new ConcurrentHashMap<>();
-    private final List<Consumer<GroupId>> listeners = new CopyOnWriteArrayList<>();
+    private final Map<RaftGroupId, Leadership> byGroup = new ConcurrentHashMap<>();
+    private final List<Consumer<RaftGroupId>> listeners = new CopyOnWriteArrayList<>();
     private final AtomicLong rejected = new AtomicLong();
     private final AtomicLong version = new AtomicLong();
 
@@ -35,7 +35,7 @@ public final class LeadershipTable {
      * @param brokerId the leader of {@code term}, or {@link Leadership#UNKNOWN}
      * @return whether the table changed
      */
-    public boolean observe(GroupId group, int term, int brokerId) {
+    public boolean observe(RaftGroupId group, int term, int brokerId) {
         if (byGroup.size() >= maxGroups && !byGroup.containsKey(group)) {
             rejected.incrementAndGet();
             return false;
@@ -54,7 +54,7 @@ public final class LeadershipTable {
     }
 
     /** Returns the group's last known leadership, or null. */
-    public @Nullable Leadership leadership(GroupId group) {
+    public @Nullable Leadership leadership(RaftGroupId group) {
         return byGroup.get(group);
     }
 
@@ -64,13 +64,13 @@ public final class LeadershipTable {
     }
 
     /** Removes a deleted group. */
-    public void remove(GroupId group) {
+    public void remove(RaftGroupId group) {
         byGroup.remove(group);
     }
 
     /** Groups led by this broker, with their terms. */
-    public SortedMap<GroupId, Integer> ownClaims() {
-        SortedMap<GroupId, Integer> own = new TreeMap<>();
+    public SortedMap<RaftGroupId, Integer> ownClaims() {
+        SortedMap<RaftGroupId, Integer> own = new TreeMap<>();
         byGroup.forEach((group, leadership) -> {
             if (leadership.brokerId() == selfId) {
                 own.put(group, leadership.term());
@@ -83,7 +83,7 @@ public final class LeadershipTable {
      * Adds a listener that runs on the updating thread after each change and must not block. Notifications may be
      * reordered, so it should read the current value from the table.
      */
-    public void addListener(Consumer<GroupId> listener) {
+    public void addListener(Consumer<RaftGroupId> listener) {
         listeners.add(listener);
     }
 

@@ -1,6 +1,6 @@
 package dev.balsa.broker.replication.reassignment;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RaftStatus;
@@ -33,7 +33,7 @@ final class LeaderBalancer {
     private long backoffNanos;
     private boolean isBackingOff;
 
-    LeaderBalancer(GroupId group) {
+    LeaderBalancer(RaftGroupId group) {
         wave = Math.floorMod(group.value(), WAVES);
     }
 

@@ -3,7 +3,7 @@ package dev.balsa.broker.replication.reassignment;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.CatchUpThrottle;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -35,7 +35,7 @@ public final class MoveThrottle implements CatchUpThrottle {
     }
 
     @Override
-    public boolean appliesTo(GroupId group, ReplicaId learner) {
+    public boolean appliesTo(RaftGroupId group, ReplicaId learner) {
         MetadataImage image = metadata.image();
         PartitionAssignment assignment =
                 image.membership().throttleBytesPerSecond() == 0 ? null : image.partition(group);

@@ -5,7 +5,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.time.Duration;
 import java.util.List;
@@ -21,8 +21,8 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class ReassignmentReporter {
     private final MetadataSource metadata;
     private final Optional<Duration> balancingDelay;
-    private final Map<GroupId, TargetAssignment.Target> unsent = new ConcurrentHashMap<>();
-    private final Set<GroupId> inFlight = ConcurrentHashMap.newKeySet();
+    private final Map<RaftGroupId, TargetAssignment.Target> unsent = new ConcurrentHashMap<>();
+    private final Set<RaftGroupId> inFlight = ConcurrentHashMap.newKeySet();
 
     /** @param balancingDelay see {@link LeaderPreference#delay} */
     public ReassignmentReporter(MetadataSource metadata, Optional<Duration> balancingDelay) {
@@ -31,7 +31,7 @@ public final class ReassignmentReporter {
     }
 
     /** Returns a live view of the partition's target assignment. */
-    public TargetAssignment of(GroupId group) {
+    public TargetAssignment of(RaftGroupId group) {
         return new TargetAssignment() {
             @Override
             public Target target() {
@@ -71,7 +71,7 @@ public final class ReassignmentReporter {
 
     /** Sends pending reports. Call it periodically, from one thread. */
     public void report(ControllerLink controller) {
-        for (GroupId group : List.copyOf(unsent.keySet())) {
+        for (RaftGroupId group : List.copyOf(unsent.keySet())) {
             TargetAssignment.Target target = inFlight.add(group) ? unsent.remove(group) : null;
             if (target != null) {
                 var _ = controller

@@ -70,15 +70,15 @@ public final class LogRetention {
     private int awaitedTerm;
 
     public LogRetention(
-            RaftGroup group, PartitionLog log, ControlLog control, RetentionPorts ports, Compaction compaction) {
+            RaftGroup group, PartitionLog log, ControlLog control, RetentionDependencies dependencies, Compaction compaction) {
         this.compaction = compaction;
         this.group = group;
         this.log = log;
         this.control = control;
-        this.clock = ports.clock();
-        this.metadataBarrier = ports.metadataBarrier();
-        this.policy = ports.policies().apply(group.id());
-        this.checkNanos = TimeUnit.MILLISECONDS.toNanos(ports.settings().checkIntervalMs());
+        this.clock = dependencies.clock();
+        this.metadataBarrier = dependencies.metadataBarrier();
+        this.policy = dependencies.policies().apply(group.id());
+        this.checkNanos = TimeUnit.MILLISECONDS.toNanos(dependencies.settings().checkIntervalMs());
     }
 
     /** Whether the last tick found nothing to wait for but the next check. */

@@ -24,13 +24,13 @@ public final class StateLogRetention implements ControlLog {
     private long appendedIndex;
     private long committedIndex;
 
-    public StateLogRetention(RaftGroup group, DerivedState state, RetentionPorts ports) {
+    public StateLogRetention(RaftGroup group, DerivedState state, RetentionDependencies dependencies) {
         if (!(group.log() instanceof PartitionLog log)) {
             throw new IllegalArgumentException("the log of " + group.id() + " has no segments");
         }
         this.group = group;
-        this.retention = new LogRetention(group, log, this, ports.withoutBarrier(), LogRetention.Compaction.NONE);
-        this.pin = new SegmentPin(group, log.maintenance(), state, ports.settings());
+        this.retention = new LogRetention(group, log, this, dependencies.withoutBarrier(), LogRetention.Compaction.NONE);
+        this.pin = new SegmentPin(group, log.maintenance(), state, dependencies.settings());
     }
 
     /** Retention uses negative tokens; the state machine must use positive ones. */

@@ -1,7 +1,7 @@
 package dev.balsa.broker.replication.statemachine;
 
 import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import java.io.IOException;
 
@@ -11,11 +11,11 @@ public interface ReplicaFactory {
     void start(PartitionLog log, RaftSettings raft) throws IOException;
 
     /** Whether the replica is running and part of its group's configuration. */
-    boolean isMember(GroupId group);
+    boolean isMember(RaftGroupId group);
 
     /** Stops the replica, if it runs, and calls {@code whenStopped} after its last write. */
-    void stop(GroupId group, Runnable whenStopped);
+    void stop(RaftGroupId group, Runnable whenStopped);
 
     /** Deletes the saved state of a removed replica, if there is any. Blocks. */
-    void forget(GroupId group) throws IOException;
+    void forget(RaftGroupId group) throws IOException;
 }

@@ -2,7 +2,7 @@ package dev.balsa.broker.replication.statemachine;
 
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ public final class SnapshotFiles {
 
     private final FileIo files;
     private final Path directory;
-    private final Map<GroupId, Long> indexes = new ConcurrentHashMap<>();
+    private final Map<RaftGroupId, Long> indexes = new ConcurrentHashMap<>();
 
     /** @param dataDirectory the broker's first data directory */
     public SnapshotFiles(FileIo files, Path dataDirectory) {
@@ -42,17 +42,17 @@ public final class SnapshotFiles {
     }
 
     /** The location of the group's file, whether or not it exists. */
-    public Path path(GroupId group) {
+    public Path path(RaftGroupId group) {
         return directory.resolve(group.value() + ".snapshot");
     }
 
     /** The applied index of the file that was last read or written, or 0. */
-    public long index(GroupId group) {
+    public long index(RaftGroupId group) {
         return indexes.getOrDefault(group, 0L);
     }
 
     /** Returns the group's snapshot, or null if the file is missing or corrupt. */
-    public @Nullable Checkpoint<byte[]> read(GroupId group) throws IOException {
+    public @Nullable Checkpoint<byte[]> read(RaftGroupId group) throws IOException {
         Path path = path(group);
         if (!files.exists(path)) {
             return null;
@@ -87,7 +87,7 @@ public final class SnapshotFiles {
     }
 
     /** Replaces the group's snapshot atomically and durably. */
-    public void write(GroupId group, long index, byte[] payload) throws IOException {
+    public void write(RaftGroupId group, long index, byte[] payload) throws IOException {
         byte[] bytes = new byte[HEADER_BYTES + payload.length];
         ByteBuffer.wrap(bytes)
                 .putInt(0)
@@ -114,7 +114,7 @@ public final class SnapshotFiles {
     }
 
     /** Durably deletes the group's snapshot, if there is one. */
-    public void delete(GroupId group) throws IOException {
+    public void delete(RaftGroupId group) throws IOException {
         indexes.remove(group);
         for (Path path : List.of(temporary(group), path(group))) {
             if (files.exists(path)) {
@@ -124,7 +124,7 @@ public final class SnapshotFiles {
         }
     }
 
-    private Path temporary(GroupId group) {
+    private Path temporary(RaftGroupId group) {
         return directory.resolve(group.value() + ".tmp");
     }
 

@@ -3,7 +3,7 @@ package dev.balsa.broker.replication.statemachine;
 import dev.balsa.broker.replication.reassignment.ReassignmentDriver;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.replication.retention.RetentionPorts;
+import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.StateLogRetention;
 import dev.balsa.broker.replication.statemachine.StateMachine.Batch;
 import dev.balsa.log.entry.EntryFrame;
@@ -62,8 +62,8 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
      * @param assignment the replicas that the group should have
      * @param fatal stops the broker with a reason
      */
-    public record Ports(
-            Executor worker, RetentionPorts retention, TargetAssignment assignment, Consumer<String> fatal) {}
+    public record Dependencies(
+            Executor worker, RetentionDependencies retention, TargetAssignment assignment, Consumer<String> fatal) {}
 
     private final RaftGroup group;
     private final StateMachine<S, C, R> machine;
@@ -84,12 +84,12 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
 
     /** @param store already {@linkplain StoredState#load loaded} */
     public StateMachineRuntime(
-            RaftGroup group, StateMachine<S, C, R> machine, StoredState<S> store, Options options, Ports ports) {
+            RaftGroup group, StateMachine<S, C, R> machine, StoredState<S> store, Options options, Dependencies dependencies) {
         this.group = group;
         this.machine = machine;
         this.options = options;
         this.errors = new RuntimeErrors(options.name());
-        this.fatal = ports.fatal();
+        this.fatal = dependencies.fatal();
         this.store = store;
         this.applied = store.checkpoint();
         this.status = group.status();
@@ -97,10 +97,10 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
         this.checkpointer = new StateCheckpointer<>(
                 store,
                 () -> applied,
-                ports.worker(),
+                dependencies.worker(),
                 reason -> group.execute(() -> fail("the state of " + group.id() + " cannot be saved: " + reason)));
-        this.retention = new StateLogRetention(group, checkpointer, ports.retention());
-        this.reassignment = new ReassignmentDriver(group, ports.assignment());
+        this.retention = new StateLogRetention(group, checkpointer, dependencies.retention());
+        this.reassignment = new ReassignmentDriver(group, dependencies.assignment());
     }
 
     /** Submits a client command. An error response states whether the command may have been written. Thread-safe. */

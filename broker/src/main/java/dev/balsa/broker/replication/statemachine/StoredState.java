@@ -7,7 +7,7 @@ import dev.balsa.broker.replication.store.StateRows;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.replication.store.StateStore.Family;
 import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
 import java.io.ByteArrayOutputStream;
@@ -37,13 +37,13 @@ public abstract class StoredState<S> {
 
     private final StateStore store;
     private final SnapshotFiles snapshots;
-    private final GroupId group;
+    private final RaftGroupId group;
     private final S empty;
     private final byte[] prefix;
     private final StagedSnapshot staged;
     private volatile Checkpoint<S> saved;
 
-    protected StoredState(StateStore store, SnapshotFiles snapshots, GroupId group, S empty) {
+    protected StoredState(StateStore store, SnapshotFiles snapshots, RaftGroupId group, S empty) {
         this.store = store;
         this.snapshots = snapshots;
         this.group = group;

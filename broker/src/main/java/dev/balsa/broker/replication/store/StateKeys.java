@@ -1,6 +1,6 @@
 package dev.balsa.broker.replication.store;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -13,20 +13,20 @@ public final class StateKeys {
 
     private StateKeys() {}
 
-    public static byte[] group(GroupId group) {
+    public static byte[] group(RaftGroupId group) {
         return ByteBuffer.allocate(8).putLong(group.value()).array();
     }
 
-    public static byte[] table(GroupId group, byte table) {
+    public static byte[] table(RaftGroupId group, byte table) {
         return ByteBuffer.allocate(9).putLong(group.value()).put(table).array();
     }
 
     /** Returns the key of the group's applied index. */
-    public static byte[] applied(GroupId group) {
+    public static byte[] applied(RaftGroupId group) {
         return table(group, APPLIED);
     }
 
-    public static byte[] row(GroupId group, byte table, int id) {
+    public static byte[] row(RaftGroupId group, byte table, int id) {
         return ByteBuffer.allocate(13)
                 .putLong(group.value())
                 .put(table)
@@ -34,7 +34,7 @@ public final class StateKeys {
                 .array();
     }
 
-    public static byte[] row(GroupId group, byte table, long id) {
+    public static byte[] row(RaftGroupId group, byte table, long id) {
         return ByteBuffer.allocate(17)
                 .putLong(group.value())
                 .put(table)
@@ -42,7 +42,7 @@ public final class StateKeys {
                 .array();
     }
 
-    public static byte[] row(GroupId group, byte table, UUID id) {
+    public static byte[] row(RaftGroupId group, byte table, UUID id) {
         return ByteBuffer.allocate(25)
                 .putLong(group.value())
                 .put(table)
@@ -51,7 +51,7 @@ public final class StateKeys {
                 .array();
     }
 
-    public static byte[] row(GroupId group, byte table, UUID id, int number) {
+    public static byte[] row(RaftGroupId group, byte table, UUID id, int number) {
         return ByteBuffer.allocate(29)
                 .putLong(group.value())
                 .put(table)
@@ -61,7 +61,7 @@ public final class StateKeys {
                 .array();
     }
 
-    public static byte[] row(GroupId group, byte table, String name) {
+    public static byte[] row(RaftGroupId group, byte table, String name) {
         byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
         return ByteBuffer.allocate(9 + bytes.length)
                 .putLong(group.value())

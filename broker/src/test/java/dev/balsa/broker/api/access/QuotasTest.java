@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs in virtual time. */
+/** Runs in simulated time. */
 class QuotasTest {
     private static final long RATE = 1_000_000;
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);

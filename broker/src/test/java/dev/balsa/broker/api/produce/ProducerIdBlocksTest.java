@@ -7,7 +7,7 @@ import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +38,7 @@ class ProducerIdBlocksTest {
         }
 
         @Override
-        public CompletableFuture<Void> reportReplicas(GroupId group, int decisions, List<ReplicaId> voters) {
+        public CompletableFuture<Void> reportReplicas(RaftGroupId group, int decisions, List<ReplicaId> voters) {
             throw new UnsupportedOperationException();
         }
     }

@@ -8,7 +8,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class KnownLeadersTest {
     private final MetadataImage image = topicOfFourPartitions();
     private final LeadershipTable table = new LeadershipTable(1, 10);
-    private final List<GroupId> needed = new ArrayList<>();
+    private final List<RaftGroupId> needed = new ArrayList<>();
     private final KnownLeaders leaders =
             new KnownLeaders(() -> image, table, id -> id == 3, id -> id != 2, needed::add);
 
@@ -37,8 +37,8 @@ class KnownLeadersTest {
         return builder.image();
     }
 
-    private static GroupId group(int partition) {
-        return new GroupId(partition + 1);
+    private static RaftGroupId group(int partition) {
+        return new RaftGroupId(partition + 1);
     }
 
     @BeforeEach

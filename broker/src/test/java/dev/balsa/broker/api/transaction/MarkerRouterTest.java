@@ -9,7 +9,7 @@ import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.TreeMap;
@@ -21,7 +21,7 @@ class MarkerRouterTest {
     @Test
     void partitionThatIsNewerThanTheMetadataIsNotTakenForDeleted() {
         UUID topic = new UUID(1, 1);
-        GroupId group = new GroupId(1);
+        RaftGroupId group = new RaftGroupId(1);
         MetadataImage created = new ImageBuilder(MetadataImage.EMPTY)
                 .apply(new TopicCreated("t", topic, 1, new TreeMap<>()))
                 .apply(new PartitionCreated(topic, new PartitionImage(0, group, List.of(new ReplicaId(1, topic)))))

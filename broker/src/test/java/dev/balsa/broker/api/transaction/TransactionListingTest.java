@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.broker.coordinator.transaction.StoredTransactions;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
-import dev.balsa.broker.coordinator.transaction.TransactionPorts;
+import dev.balsa.broker.coordinator.transaction.TransactionDependencies;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.metadata.ImageBuilder;
@@ -30,7 +30,7 @@ import dev.balsa.broker.testing.OpenAccess;
 import dev.balsa.broker.testing.TestContext;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.broker.testing.TestState;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.membership.Configuration;
@@ -50,8 +50,8 @@ import org.junit.jupiter.api.Test;
 class TransactionListingTest {
     private static final String TOPIC = TransactionCoordinators.TOPIC;
     private static final UUID TOPIC_ID = new UUID(2, 2);
-    private static final GroupId LOCAL = new GroupId(1);
-    private static final GroupId REMOTE = new GroupId(2);
+    private static final RaftGroupId LOCAL = new RaftGroupId(1);
+    private static final RaftGroupId REMOTE = new RaftGroupId(2);
     private static final ReplicaId SELF = new ReplicaId(1, new UUID(7, 1));
     private static final ReplicaId OTHER = new ReplicaId(2, new UUID(7, 2));
 
@@ -109,7 +109,7 @@ class TransactionListingTest {
         MemoryStateStore store = new MemoryStateStore();
         var coordinators = new TransactionCoordinators(
                 host,
-                new TransactionPorts(
+                new TransactionDependencies(
                         new TransactionSettings(10_000, 60_000, 1 << 20),
                         _ -> false,
                         _ -> List.of(),
@@ -119,7 +119,7 @@ class TransactionListingTest {
                         clock,
                         (_, _, _) -> {},
                         _ -> new NoReassignment(),
-                        new TestRetention().ports(clock),
+                        new TestRetention().dependencies(clock),
                         Assertions::fail));
         var descriptor = new GroupDescriptor(LOCAL, TOPIC, TOPIC_ID, 0, SELF, Configuration.ofVoters(List.of(SELF)));
         coordinators.start(new FakeLog(descriptor), RaftSettings.DEFAULT);

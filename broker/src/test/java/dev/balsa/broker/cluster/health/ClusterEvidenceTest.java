@@ -11,7 +11,7 @@ import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /** Each test changes the reports of a healthy cluster in which broker 1 leads the metadata log and partition t-0. */
 class ClusterEvidenceTest {
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
     private static final List<ReplicaId> VOTERS = List.of(id(1), id(2), id(3));
     private static final BrokerReport.Disk OPEN = new BrokerReport.Disk("OPEN", false, 0, 0);
     private static final BrokerReport.Replica FOLLOWER = follower(2, 10, null);
@@ -41,7 +41,7 @@ class ClusterEvidenceTest {
         UUID topic = new UUID(1, 1);
         image.apply(new MetadataRecord.TopicCreated("t", topic, 3, new TreeMap<>()))
                 .apply(new MetadataRecord.PartitionCreated(topic, new PartitionImage(0, GROUP, VOTERS)));
-        lead(GroupId.METADATA, inSync(1), inSync(2), inSync(3));
+        lead(RaftGroupId.METADATA, inSync(1), inSync(2), inSync(3));
         lead(GROUP, inSync(1), inSync(2), inSync(3));
         assertProblems();
     }
@@ -76,7 +76,7 @@ class ClusterEvidenceTest {
                         new ArrayList<>(),
                         new ArrayList<>(),
                         BrokerReport.Expiry.NORMAL,
-                        new TreeMap<>(Map.of(GroupId.METADATA, FOLLOWER, GROUP, FOLLOWER))));
+                        new TreeMap<>(Map.of(RaftGroupId.METADATA, FOLLOWER, GROUP, FOLLOWER))));
     }
 
     private BrokerReport report(int broker) {
@@ -98,7 +98,7 @@ class ClusterEvidenceTest {
                         report(id.brokerId()).replicas()));
     }
 
-    private void lead(GroupId group, Progress... progress) {
+    private void lead(RaftGroupId group, Progress... progress) {
         report(1).replicas().put(group, leader(false, progress));
     }
 
@@ -106,7 +106,7 @@ class ClusterEvidenceTest {
         return new BrokerReport.Replica(true, 2, 10, 0, 7, true, 3, waiting, null, List.of(progress));
     }
 
-    private ClusterEvidence evidence(Map<GroupId, PartitionEvidence> earlier) {
+    private ClusterEvidence evidence(Map<RaftGroupId, PartitionEvidence> earlier) {
         return new ClusterEvidence(1, image.image(), VOTERS, new TreeMap<>(reports), Map.of(), earlier);
     }
 
@@ -143,7 +143,7 @@ class ClusterEvidenceTest {
 
     @Test
     void controllerQuorumWithoutALeader() {
-        lead(GroupId.METADATA, inSync(1), silent(2), silent(3));
+        lead(RaftGroupId.METADATA, inSync(1), silent(2), silent(3));
         assertProblems("the controller quorum has no leader");
     }
 
@@ -174,9 +174,9 @@ class ClusterEvidenceTest {
 
     @Test
     void controllerThatIsNotYetAVoter() {
-        lead(GroupId.METADATA, inSync(1), inSync(2));
+        lead(RaftGroupId.METADATA, inSync(1), inSync(2));
         assertProblems("new replicas on broker 3: __metadata-0");
-        lead(GroupId.METADATA, inSync(1), inSync(2), new Progress(id(3), false, true, true, 10, 0));
+        lead(RaftGroupId.METADATA, inSync(1), inSync(2), new Progress(id(3), false, true, true, 10, 0));
         assertProblems("new replicas on broker 3: __metadata-0");
     }
 
@@ -255,7 +255,7 @@ class ClusterEvidenceTest {
 
     @Test
     void earlierRoundCoversAnElectionButNotALostMajority() {
-        Map<GroupId, PartitionEvidence> earlier = evidence(Map.of()).groups("");
+        Map<RaftGroupId, PartitionEvidence> earlier = evidence(Map.of()).groups("");
         report(2).replicas().put(GROUP, follower(3, 10, null));
         assertEquals(List.of(), evidence(earlier).verdict().problems());
 

@@ -10,7 +10,7 @@ import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.LogTail;
 import dev.balsa.raft.log.EntryId;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class RecoveryPlannerTest {
-    private static final GroupId PARTITION = new GroupId(MetadataImage.EMPTY.nextGroupId());
+    private static final RaftGroupId PARTITION = new RaftGroupId(MetadataImage.EMPTY.nextGroupId());
     private static final List<ReplicaId> FIVE = ids(1, 2, 3, 4, 5);
 
     private static ReplicaId id(int broker) {
@@ -56,7 +56,7 @@ class RecoveryPlannerTest {
             long compactedOffset) {
         long endOffset = tail.last().index();
         return new Survivor(
-                GroupId.METADATA,
+                RaftGroupId.METADATA,
                 id(broker),
                 9,
                 leader,

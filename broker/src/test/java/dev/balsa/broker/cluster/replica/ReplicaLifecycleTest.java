@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.controller.StoredImage;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
-import dev.balsa.broker.coordinator.group.host.CoordinatorPorts;
+import dev.balsa.broker.coordinator.group.host.CoordinatorDependencies;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.KnownTopics;
 import dev.balsa.broker.coordinator.group.host.StoredGroups;
@@ -28,7 +28,7 @@ import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.ReplicaTask;
-import dev.balsa.broker.partition.PartitionPorts;
+import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
@@ -44,13 +44,13 @@ import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.io.NioFileIo;
 import dev.balsa.log.segment.SegmentSettings;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupLog;
 import dev.balsa.raft.runtime.GroupMessage;
-import dev.balsa.raft.runtime.HostPorts;
+import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.PeerTransport;
@@ -78,8 +78,8 @@ class ReplicaLifecycleTest {
     private static final ReplicaId SELF = new ReplicaId(1, new UUID(1, 1));
     private static final ReplicaId OTHER = new ReplicaId(2, new UUID(2, 2));
     private static final UUID TOPIC = new UUID(5, 5);
-    private static final GroupId MINE = new GroupId(1);
-    private static final GroupId NOT_MINE = new GroupId(2);
+    private static final RaftGroupId MINE = new RaftGroupId(1);
+    private static final RaftGroupId NOT_MINE = new RaftGroupId(2);
 
     @TempDir
     Path directory;
@@ -106,7 +106,7 @@ class ReplicaLifecycleTest {
                     new LogStoreSettings(1 << 20, 3, new SegmentSettings(1 << 20, 4096)));
             host = MultiRaftHost.threaded(
                     HostSettings.DEFAULT,
-                    new HostPorts(
+                    new HostDependencies(
                             logs,
                             new NoopTransport(),
                             System::nanoTime,
@@ -116,18 +116,18 @@ class ReplicaLifecycleTest {
             StoredProducers producers = new StoredProducers(memory, TestState.snapshots(), Runnable::run, fatal::add);
             replicas = new Replicas(
                     host,
-                    new PartitionPorts(
+                    new PartitionDependencies(
                             System::nanoTime,
                             producers,
                             (group, term, leader) -> {},
                             Runnable::run,
                             group -> new NoReassignment(),
                             group -> ReplicaFixture.DEFAULT_POLICY,
-                            new TestRetention().ports(new ManualClock()),
+                            new TestRetention().dependencies(new ManualClock()),
                             TestRetention.idleCleaner()));
             Coordinators coordinators = new Coordinators(
                     host,
-                    new CoordinatorPorts(
+                    new CoordinatorDependencies(
                             GroupSettings.DEFAULT,
                             new KnownTopics(MetadataImage.EMPTY),
                             group -> new StoredGroups(memory, TestState.snapshots(), group),
@@ -136,9 +136,9 @@ class ReplicaLifecycleTest {
                             System::nanoTime,
                             (group, term, leader) -> {},
                             group -> new NoReassignment(),
-                            new TestRetention().ports(new ManualClock()),
+                            new TestRetention().dependencies(new ManualClock()),
                             fatal::add));
-            lifecycle = new ReplicaLifecycle(new LifecyclePorts(
+            lifecycle = new ReplicaLifecycle(new LifecycleDependencies(
                     SELF,
                     logs,
                     replicas,
@@ -229,7 +229,7 @@ class ReplicaLifecycleTest {
         });
     }
 
-    private List<GroupId> onDisk() throws IOException {
+    private List<RaftGroupId> onDisk() throws IOException {
         return instance().logs.groups().stream()
                 .map(log -> log.descriptor().group())
                 .toList();
@@ -380,7 +380,7 @@ class ReplicaLifecycleTest {
         commit(topicOfTwo());
         runWork();
         UUID again = new UUID(9, 9);
-        GroupId newGroup = new GroupId(3);
+        RaftGroupId newGroup = new RaftGroupId(3);
         commit(new TopicDeleted(TOPIC));
         commit(
                 new TopicCreated("t", again, 1, new TreeMap<>()),

@@ -14,7 +14,7 @@ import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +48,7 @@ class BrokerSessionTest {
         }
 
         @Override
-        public CompletableFuture<Void> reportReplicas(GroupId group, int decisions, List<ReplicaId> voters) {
+        public CompletableFuture<Void> reportReplicas(RaftGroupId group, int decisions, List<ReplicaId> voters) {
             throw new UnsupportedOperationException();
         }
     }

@@ -19,7 +19,7 @@ import dev.balsa.broker.testing.TestState;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.log.Entry;
@@ -39,15 +39,15 @@ import org.junit.jupiter.api.Test;
 /** Marker delivery and timers, on Raft groups that the test drives manually. */
 class TransactionCoordinatorTest {
     private static final String ID = "tx";
-    private static final GroupId GROUP = new GroupId(9);
-    private static final GroupId A = new GroupId(20);
-    private static final GroupId B = new GroupId(21);
+    private static final RaftGroupId GROUP = new RaftGroupId(9);
+    private static final RaftGroupId A = new RaftGroupId(20);
+    private static final RaftGroupId B = new RaftGroupId(21);
     private static final ReplicaId SELF = new ReplicaId(1, new UUID(7, 1));
     private static final int TIMEOUT_MS = 10_000;
     private static final long EXPIRATION_MS = 60_000;
     private static final long DAY_MS = 86_400_000;
 
-    private record Sent(GroupId participant, TransactionMarker marker, CompletableFuture<Void> result) {}
+    private record Sent(RaftGroupId participant, TransactionMarker marker, CompletableFuture<Void> result) {}
 
     private final ManualClock clock = new ManualClock();
     private final List<Sent> sent = new ArrayList<>();
@@ -249,7 +249,7 @@ class TransactionCoordinatorTest {
         }
     }
 
-    private List<GroupId> participants() {
+    private List<RaftGroupId> participants() {
         return sent.stream().map(Sent::participant).toList();
     }
 
@@ -271,7 +271,7 @@ class TransactionCoordinatorTest {
             FakeHost host = new FakeHost();
             TransactionCoordinators coordinators = new TransactionCoordinators(
                     host,
-                    new TransactionPorts(
+                    new TransactionDependencies(
                             new TransactionSettings(TIMEOUT_MS, EXPIRATION_MS, 1 << 20),
                             _ -> false,
                             deliveries -> deliveries.stream()
@@ -283,7 +283,7 @@ class TransactionCoordinatorTest {
                             clock,
                             (_, _, _) -> {},
                             _ -> new NoReassignment(),
-                            new TestRetention().ports(clock),
+                            new TestRetention().dependencies(clock),
                             Assertions::fail));
             coordinators.start(
                     new FakeLog(new GroupDescriptor(

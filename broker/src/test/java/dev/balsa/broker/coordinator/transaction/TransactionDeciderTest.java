@@ -14,7 +14,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -338,8 +338,8 @@ class TransactionDeciderTest {
         return new TransactionIdentity(ID, producer.producerId(), producer.epoch());
     }
 
-    private static List<GroupId> groups(long... ids) {
-        return LongStream.of(ids).mapToObj(GroupId::new).toList();
+    private static List<RaftGroupId> groups(long... ids) {
+        return LongStream.of(ids).mapToObj(RaftGroupId::new).toList();
     }
 
     private static void assertFails(ErrorReason reason, Executable request) {

@@ -9,7 +9,7 @@ import dev.balsa.log.compaction.CompactedPrefix;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.io.DiskFull;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ class CompactionModelTest {
     private static final long FIRST_SEED = Long.getLong("balsa.model.seed", 1);
     private static final int STEPS = 60;
     private static final Path DIRECTORY = Path.of("/topics/keys-0");
-    private static final GroupId GROUP = new GroupId(7);
+    private static final RaftGroupId GROUP = new RaftGroupId(7);
 
     private final Map<String, Integer> totals = new TreeMap<>();
 

@@ -15,7 +15,7 @@ import dev.balsa.log.compaction.CompactedLog;
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.retention.RetentionPolicy;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** The cleaner's throttle and its handling of disk faults, in virtual time. */
+/** The cleaner's throttle and its handling of disk faults, in simulated time. */
 class LogCleanerTest {
     private static final int MIB = 1 << 20;
     private static final Path MANIFEST = FakeLog.DIRECTORY.resolve("compacted");
@@ -110,7 +110,7 @@ class LogCleanerTest {
         assertEquals(0, files.scrub(MIB));
         assertEquals(
                 files.prefix(),
-                CompactedLog.open(replica.log.disk, FakeLog.DIRECTORY, new GroupId(1))
+                CompactedLog.open(replica.log.disk, FakeLog.DIRECTORY, new RaftGroupId(1))
                         .prefix());
     }
 
@@ -157,7 +157,7 @@ class LogCleanerTest {
         long snapshotOffset;
 
         Replica(int group) {
-            log = new FakeLog(ReplicaFixture.descriptor(new GroupId(group), "keys", group));
+            log = new FakeLog(ReplicaFixture.descriptor(new RaftGroupId(group), "keys", group));
         }
 
         void write(int records, int valueBytes) {

@@ -8,7 +8,7 @@ import dev.balsa.broker.replication.statemachine.SnapshotFiles;
 import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.log.crash.CrashFs;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AbortedTransactionsTest {
-    private static final GroupId GROUP = new GroupId(7);
+    private static final RaftGroupId GROUP = new RaftGroupId(7);
     private static final long FIRST_PRODUCER = 1L << 52;
 
     private CommittedProducers producers = new CommittedProducers(100, Long.MAX_VALUE, Saved.NONE);

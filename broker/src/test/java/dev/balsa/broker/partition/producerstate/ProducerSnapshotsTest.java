@@ -12,7 +12,7 @@ import dev.balsa.broker.testing.MemoryProducerStates;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotChunk;
 import dev.balsa.raft.log.SnapshotMetadata;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /** A replica that installs a snapshot has the same producer state as if it had applied every entry. */
 class ProducerSnapshotsTest {
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
 
     private static SnapshotMetadata prefixAfter(Entry entry) {
         return new SnapshotMetadata(

@@ -10,7 +10,7 @@ import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
 import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.log.crash.CrashFs;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
 import dev.balsa.raft.log.SnapshotMetadata;
@@ -22,7 +22,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class StoredProducersTest {
-    private static final GroupId GROUP = new GroupId(7);
+    private static final RaftGroupId GROUP = new RaftGroupId(7);
     private static final EntryId AT = new EntryId(40, 3);
 
     private final MemoryStateStore memory = new MemoryStateStore();

@@ -8,7 +8,7 @@ import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.log.retention.RetentionPolicy;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 class TopicPoliciesTest {
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
     private static final UUID ID = new UUID(1, 1);
     private static final long WEEK_MS = 604_800_000;
 
@@ -56,7 +56,7 @@ class TopicPoliciesTest {
     @Test
     void metadataGroupUsesStateLogPolicy() {
         assertEquals(
-                Optional.of(STATE_LOG_POLICY), policies.of(GroupId.METADATA).get());
+                Optional.of(STATE_LOG_POLICY), policies.of(RaftGroupId.METADATA).get());
     }
 
     @Test

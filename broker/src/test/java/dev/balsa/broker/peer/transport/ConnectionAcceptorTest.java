@@ -13,7 +13,7 @@ import dev.balsa.proto.internal.v1.LeadershipClaim;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerHello;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -201,6 +201,6 @@ class ConnectionAcceptorTest {
                 .setFrame(PeerFrame.newBuilder()
                         .addClaims(LeadershipClaim.newBuilder().setGroupId(3).setTerm(2)))
                 .build());
-        await().atMost(Duration.ofSeconds(10)).until(() -> broker.leaderships.leadership(new GroupId(3)) != null);
+        await().atMost(Duration.ofSeconds(10)).until(() -> broker.leaderships.leadership(new RaftGroupId(3)) != null);
     }
 }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.proto.internal.v1.PeerFrame;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
@@ -25,7 +25,7 @@ class FrameQueueTest {
     private void add(int count, RaftMessage message) {
         List<GroupMessage> batch = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            batch.add(new GroupMessage(new GroupId(i), REPLICA, REPLICA, message));
+            batch.add(new GroupMessage(new RaftGroupId(i), REPLICA, REPLICA, message));
         }
         assertTrue(queue.tryReserve(count * MessageMapper.maxEncodedBytes(message)));
         queue.add(batch);
@@ -75,7 +75,7 @@ class FrameQueueTest {
         long size = MessageMapper.maxEncodedBytes(message);
         for (int i = 0; i < 100; i++) {
             assertTrue(small.tryReserve(size));
-            small.add(List.of(new GroupMessage(new GroupId(1), REPLICA, REPLICA, message)));
+            small.add(List.of(new GroupMessage(new RaftGroupId(1), REPLICA, REPLICA, message)));
             if (i % 2 == 0) {
                 small.next();
             } else {
@@ -89,10 +89,10 @@ class FrameQueueTest {
 
     @Test
     void onlyLeadershipsThatStillHoldAreClaimed() {
-        leaderships.observe(new GroupId(1), 3, 1);
-        leaderships.observe(new GroupId(2), 3, 1);
-        queue.claim(List.of(new GroupId(1), new GroupId(2)));
-        leaderships.observe(new GroupId(2), 4, 2);
+        leaderships.observe(new RaftGroupId(1), 3, 1);
+        leaderships.observe(new RaftGroupId(2), 3, 1);
+        queue.claim(List.of(new RaftGroupId(1), new RaftGroupId(2)));
+        leaderships.observe(new RaftGroupId(2), 4, 2);
         PeerFrame frame = queue.next();
         assertEquals(1, frame.getClaimsCount());
         assertEquals(1, frame.getClaims(0).getGroupId());
@@ -102,7 +102,7 @@ class FrameQueueTest {
     @Test
     void claimsAreBoundedForEachFrame() {
         for (int id = 0; id < 10_000; id++) {
-            leaderships.observe(new GroupId(id), 3, 1);
+            leaderships.observe(new RaftGroupId(id), 3, 1);
         }
         queue.claim(leaderships.ownClaims().keySet());
         int claims = 0;

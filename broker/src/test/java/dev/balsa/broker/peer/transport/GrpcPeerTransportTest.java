@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.common.net.Endpoint;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.message.RaftMessage;
@@ -216,7 +216,7 @@ class GrpcPeerTransportTest {
         one.addPeer(two);
         awaitConnected(one, two);
         ReplicaId former = new ReplicaId(2, new UUID(5, 5));
-        one.transport.send(2, List.of(new GroupMessage(new GroupId(1), one.replica(), former, heartbeat(1))));
+        one.transport.send(2, List.of(new GroupMessage(new RaftGroupId(1), one.replica(), former, heartbeat(1))));
         one.send(two, heartbeat(2));
         await().atMost(TIMEOUT).until(() -> two.received.size() == 1);
         assertEquals(heartbeat(2), two.received.element().message());
@@ -270,22 +270,22 @@ class GrpcPeerTransportTest {
         TestBroker two = broker(2);
         int groups = 10_000;
         for (int id = 1; id <= groups; id++) {
-            one.leaderships.observe(new GroupId(id), id % 7 + 1, id % 2 + 1);
+            one.leaderships.observe(new RaftGroupId(id), id % 7 + 1, id % 2 + 1);
         }
         TestBroker.connect(one, two);
         await().atMost(TIMEOUT)
-                .until(() -> new Leadership(10_000 % 7 + 1, 1).equals(two.leaderships.leadership(new GroupId(groups))));
+                .until(() -> new Leadership(10_000 % 7 + 1, 1).equals(two.leaderships.leadership(new RaftGroupId(groups))));
         await().atMost(TIMEOUT).until(() -> {
             int claimed = 0;
             for (int id = 1; id <= groups; id++) {
-                claimed += two.leaderships.leadership(new GroupId(id)) == null ? 0 : 1;
+                claimed += two.leaderships.leadership(new RaftGroupId(id)) == null ? 0 : 1;
             }
             return claimed == groups / 2;
         });
-        one.leaderships.observe(new GroupId(1), 50, 1);
-        await().atMost(TIMEOUT).until(() -> new Leadership(50, 1).equals(two.leaderships.leadership(new GroupId(1))));
-        two.leaderships.observe(new GroupId(1), 51, 2);
-        await().atMost(TIMEOUT).until(() -> new Leadership(51, 2).equals(one.leaderships.leadership(new GroupId(1))));
+        one.leaderships.observe(new RaftGroupId(1), 50, 1);
+        await().atMost(TIMEOUT).until(() -> new Leadership(50, 1).equals(two.leaderships.leadership(new RaftGroupId(1))));
+        two.leaderships.observe(new RaftGroupId(1), 51, 2);
+        await().atMost(TIMEOUT).until(() -> new Leadership(51, 2).equals(one.leaderships.leadership(new RaftGroupId(1))));
 
         int port = two.port();
         two.kill();
@@ -293,7 +293,7 @@ class GrpcPeerTransportTest {
         again.addPeer(one);
         await().atMost(TIMEOUT)
                 .until(() ->
-                        new Leadership(10_000 % 7 + 1, 1).equals(again.leaderships.leadership(new GroupId(groups))));
+                        new Leadership(10_000 % 7 + 1, 1).equals(again.leaderships.leadership(new RaftGroupId(groups))));
     }
 
     @Test

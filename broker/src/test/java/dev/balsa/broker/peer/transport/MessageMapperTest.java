@@ -14,7 +14,7 @@ import dev.balsa.proto.internal.v1.Heartbeats;
 import dev.balsa.proto.internal.v1.LaneRequest;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.message.RaftMessage;
@@ -88,7 +88,7 @@ class MessageMapperTest {
         for (int i = 0; i < 100; i++) {
             ReplicaId to = i < 50 ? TO : formerDisk;
             sent.add(new dev.balsa.raft.runtime.GroupMessage(
-                    new GroupId(i), FROM, to, new RaftMessage.Heartbeat(i + 1, 2L * i, 3L * i)));
+                    new RaftGroupId(i), FROM, to, new RaftMessage.Heartbeat(i + 1, 2L * i, 3L * i)));
             assertTrue(mapper.add(sent.getLast()));
         }
         List<dev.balsa.raft.runtime.GroupMessage> received = new ArrayList<>();
@@ -203,7 +203,7 @@ class MessageMapperTest {
 
     private static GroupMessage append(ByteString entry) {
         return GroupMessage.newBuilder()
-                .setGroupId(new GroupId(1).value())
+                .setGroupId(new RaftGroupId(1).value())
                 .setAppendRequest(AppendRequest.newBuilder().setTerm(3).addEntries(entry))
                 .build();
     }

@@ -4,7 +4,7 @@ import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
@@ -32,7 +32,7 @@ final class RandomMessages {
     }
 
     GroupMessage group(ReplicaId from, ReplicaId to) {
-        return new GroupMessage(new GroupId(index()), from, to, message(random.nextInt(KINDS)));
+        return new GroupMessage(new RaftGroupId(index()), from, to, message(random.nextInt(KINDS)));
     }
 
     RaftMessage message(int kind) {

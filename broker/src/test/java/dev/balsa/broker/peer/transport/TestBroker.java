@@ -3,7 +3,7 @@ package dev.balsa.broker.peer.transport;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.Endpoint;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
@@ -110,7 +110,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
         transport.send(
                 to.id,
                 List.of(messages).stream()
-                        .map(message -> new GroupMessage(new GroupId(1), replica(), to.replica(), message))
+                        .map(message -> new GroupMessage(new RaftGroupId(1), replica(), to.replica(), message))
                         .toList());
     }
 

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.replication.leadership.ElectionHistory.Change;
 import dev.balsa.broker.replication.leadership.ElectionHistory.Snapshot;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ElectionHistoryTest {
-    private static final GroupId GROUP = GroupId.METADATA;
+    private static final RaftGroupId GROUP = RaftGroupId.METADATA;
 
     private long nowMs;
 

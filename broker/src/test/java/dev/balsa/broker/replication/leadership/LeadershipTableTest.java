@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class LeadershipTableTest {
-    private static final GroupId GROUP = new GroupId(7);
+    private static final RaftGroupId GROUP = new RaftGroupId(7);
 
     private final LeadershipTable table = new LeadershipTable(1, 100);
 
@@ -56,20 +56,20 @@ class LeadershipTableTest {
 
     @Test
     void ownClaimsAreTheGroupsLedHere() {
-        table.observe(new GroupId(1), 5, 1);
-        table.observe(new GroupId(2), 6, 2);
-        table.observe(new GroupId(3), 7, 1);
-        assertEquals(Map.of(new GroupId(1), 5, new GroupId(3), 7), table.ownClaims());
-        table.observe(new GroupId(1), 6, 3);
-        assertEquals(Map.of(new GroupId(3), 7), table.ownClaims());
-        table.remove(new GroupId(3));
+        table.observe(new RaftGroupId(1), 5, 1);
+        table.observe(new RaftGroupId(2), 6, 2);
+        table.observe(new RaftGroupId(3), 7, 1);
+        assertEquals(Map.of(new RaftGroupId(1), 5, new RaftGroupId(3), 7), table.ownClaims());
+        table.observe(new RaftGroupId(1), 6, 3);
+        assertEquals(Map.of(new RaftGroupId(3), 7), table.ownClaims());
+        table.remove(new RaftGroupId(3));
         assertTrue(table.ownClaims().isEmpty());
-        assertNull(table.leadership(new GroupId(3)));
+        assertNull(table.leadership(new RaftGroupId(3)));
     }
 
     @Test
     void notifiesListenersOnlyOfChanges() {
-        List<GroupId> notified = new ArrayList<>();
+        List<RaftGroupId> notified = new ArrayList<>();
         table.addListener(notified::add);
         table.observe(GROUP, 3, 2);
         table.observe(GROUP, 3, 2);
@@ -80,10 +80,10 @@ class LeadershipTableTest {
     @Test
     void rejectsClaimsBeyondGroupLimit() {
         for (int id = 0; id < 150; id++) {
-            table.observe(new GroupId(id), 1, 2);
+            table.observe(new RaftGroupId(id), 1, 2);
         }
         assertEquals(50, table.rejectedClaims());
-        assertNull(table.leadership(new GroupId(149)));
-        assertTrue(table.observe(new GroupId(5), 2, 3), "known groups are still updated");
+        assertNull(table.leadership(new RaftGroupId(149)));
+        assertTrue(table.observe(new RaftGroupId(5), 2, 3), "known groups are still updated");
     }
 }

@@ -3,7 +3,7 @@ package dev.balsa.broker.replication.reassignment;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RaftStatus;
@@ -26,7 +26,7 @@ class LeaderBalancerTest {
     private static final List<ReplicaId> TARGET = List.of(PREFERRED, SELF, THIRD);
     private static final Optional<Duration> DELAY = Optional.of(Duration.ofSeconds(20));
 
-    private final LeaderBalancer balancer = new LeaderBalancer(new GroupId(8));
+    private final LeaderBalancer balancer = new LeaderBalancer(new RaftGroupId(8));
     private LeaderPreference preference = new LeaderPreference(Set.of(), DELAY);
     private PeerStatus preferred = voter(PREFERRED, 0, true, true);
     private int term = 1;

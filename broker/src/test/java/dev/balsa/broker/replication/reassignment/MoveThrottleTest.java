@@ -9,7 +9,7 @@ import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.TreeMap;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 class MoveThrottleTest {
 
-    private static final GroupId GROUP = new GroupId(1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
     private static final UUID TOPIC = new UUID(1, 1);
 
     private long nowNanos;
@@ -49,7 +49,7 @@ class MoveThrottleTest {
         ReplicaId added = new ReplicaId(2, new UUID(2, 1));
         assertTrue(throttle.appliesTo(GROUP, added));
         assertFalse(throttle.appliesTo(GROUP, new ReplicaId(1, new UUID(1, 2))), "a replaced disk");
-        assertFalse(throttle.appliesTo(GroupId.METADATA, added));
+        assertFalse(throttle.appliesTo(RaftGroupId.METADATA, added));
         image = new ImageBuilder(image)
                 .apply(new MetadataRecord.MembershipChanged(ClusterMembership.INITIAL))
                 .image();

@@ -3,7 +3,7 @@ package dev.balsa.broker.replication.reassignment;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RaftStatus;
@@ -48,7 +48,7 @@ class ReassignmentDriverTest {
                 getClass().getClassLoader(),
                 new Class<?>[] {RaftGroup.class},
                 (_, method, arguments) -> switch (method.getName()) {
-                    case "id" -> new GroupId(1);
+                    case "id" -> new RaftGroupId(1);
                     case "status" -> LEADING;
                     case "peers" -> List.of(IN_SYNC);
                     case "tryReserveElection" -> hasRoom;

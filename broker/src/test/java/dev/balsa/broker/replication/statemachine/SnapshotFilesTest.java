@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -17,7 +17,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class SnapshotFilesTest {
-    private static final GroupId GROUP = new GroupId(7);
+    private static final RaftGroupId GROUP = new RaftGroupId(7);
     private static final Path DATA = Path.of("/");
 
     @Test
@@ -50,8 +50,8 @@ class SnapshotFilesTest {
             disk.flipBit(path, at, 3);
         }
         assertNotNull(files.read(GROUP));
-        disk.rename(path, files.path(GroupId.METADATA));
-        assertNull(files.read(GroupId.METADATA));
+        disk.rename(path, files.path(RaftGroupId.METADATA));
+        assertNull(files.read(RaftGroupId.METADATA));
     }
 
     @Test

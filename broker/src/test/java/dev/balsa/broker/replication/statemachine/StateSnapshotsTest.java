@@ -18,7 +18,7 @@ import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.replication.store.RocksStateStore;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.log.io.NioFileIo;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
@@ -61,7 +61,7 @@ class StateSnapshotsTest {
         return grown;
     }
 
-    private static Set<GroupId> placedHere(MetadataImage image) {
+    private static Set<RaftGroupId> placedHere(MetadataImage image) {
         return image.partitions().values().stream()
                 .map(PartitionAssignment::partition)
                 .filter(partition -> image.placedReplicas(partition).contains(SELF))
@@ -114,10 +114,10 @@ class StateSnapshotsTest {
                 TestState.save(lagging, delta);
                 image = delta.image();
             }
-            TreeMap<GroupId, ReplicaTask> expected = new TreeMap<>(lagging.tasks());
-            Set<GroupId> before = placedHere(image);
+            TreeMap<RaftGroupId, ReplicaTask> expected = new TreeMap<>(lagging.tasks());
+            Set<RaftGroupId> before = placedHere(image);
             image = grow(sender, image, records, 40);
-            Set<GroupId> after = placedHere(image);
+            Set<RaftGroupId> after = placedHere(image);
             after.stream()
                     .filter(group -> !before.contains(group))
                     .forEach(group -> expected.put(group, ReplicaTask.CREATE));

@@ -119,8 +119,8 @@ public final class DecisionRound {
             case GroupRequest.RemoveMember remove -> MemberDecider.remove(state, remove);
             case GroupRequest.Expire expire -> MemberDecider.expire(state, expire);
             case GroupRequest.Commit commit -> OffsetDecider.commit(state, commit, catalog);
-            case GroupRequest.CommitInTransaction commit -> TransactionDecider.commit(state, commit, catalog);
-            case GroupRequest.EndTransaction end -> TransactionDecider.end(state, end);
+            case GroupRequest.CommitInTransaction commit -> TransactionalOffsetDecider.commit(state, commit, catalog);
+            case GroupRequest.EndTransaction end -> TransactionalOffsetDecider.end(state, end);
             case GroupRequest.SetOffsets set -> OffsetDecider.set(state, set, catalog);
             case GroupRequest.RemoveOffsets remove -> OffsetDecider.remove(state, remove, catalog);
             case GroupRequest.RemoveGroup remove -> OffsetDecider.removeGroup(state, remove);

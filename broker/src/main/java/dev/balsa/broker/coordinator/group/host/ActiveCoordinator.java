@@ -32,7 +32,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
 
     private final StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime;
     private final RaftGroup group;
-    private final CoordinatorPorts ports;
+    private final CoordinatorDependencies dependencies;
     private final MemberSessions sessions;
     private final IncrementalHeartbeats incremental;
     private final GroupsQuota quota;
@@ -54,21 +54,21 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     ActiveCoordinator(
             StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime,
             RaftGroup group,
-            CoordinatorPorts ports) {
+            CoordinatorDependencies dependencies) {
         this.runtime = runtime;
         this.group = group;
-        this.ports = ports;
-        this.abandoned = new AbandonedTopics(ports.settings().offsetRetentionMs());
-        this.quota = new GroupsQuota(ports.settings().maxStateBytes());
+        this.dependencies = dependencies;
+        this.abandoned = new AbandonedTopics(dependencies.settings().offsetRetentionMs());
+        this.quota = new GroupsQuota(dependencies.settings().maxStateBytes());
         this.incremental = new IncrementalHeartbeats(runtime.state());
         this.classicPhases = new ClassicPhases(runtime.state());
-        this.sessions = new MemberSessions(runtime.state(), ports.clock().nanos());
+        this.sessions = new MemberSessions(runtime.state(), dependencies.clock().nanos());
     }
 
     /** With older metadata than its predecessor, a leader would treat new topics as deleted. */
     @Override
     public boolean isReady() {
-        return !runtime.state().metadataVersion().isAfter(ports.topics().version());
+        return !runtime.state().metadataVersion().isAfter(dependencies.topics().version());
     }
 
     /** A heartbeat renews the session on arrival, however long it is queued afterwards. */
@@ -92,9 +92,9 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
 
     @Override
     public StateMachine.Round<GroupsState, CoordinatorRequest, GroupRecord> newRound(GroupsState state) {
-        long nowMs = ClusterTime.next(state.lastTimeMs(), ports.wallClock().millis());
+        long nowMs = ClusterTime.next(state.lastTimeMs(), dependencies.wallClock().millis());
         DecisionRound round =
-                new DecisionRound(ports.settings(), quota, state, ports.topics().catalog(), nowMs);
+                new DecisionRound(dependencies.settings(), quota, state, dependencies.topics().catalog(), nowMs);
         return new StateMachine.Round<>() {
             @Override
             public Consumer<GroupsState> decide(CoordinatorRequest command) throws FailureException {
@@ -126,7 +126,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         switch (command.request()) {
             case GroupRequest.Heartbeat beat ->
                 heartbeats.completeOrDelay(
-                        command, beat, committed, ports.clock().nanos());
+                        command, beat, committed, dependencies.clock().nanos());
             case GroupRequest.ClassicJoin join
             when join.origin() == GroupRequest.ClassicJoin.IdOrigin.OFFERED && !result.writes() -> {
                 offeredIds.add(join);
@@ -207,11 +207,11 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
 
     private void expireOffsets(GroupsState state) {
         long logTimeMs =
-                ports.retention().clock().now().expiryMs(ports.settings().offsetRetentionMs());
+                dependencies.retention().clock().now().expiryMs(dependencies.settings().offsetRetentionMs());
         List<GroupRequest> expired = new ArrayList<>(abandoned.expired(state, logTimeMs));
         for (Group candidate : state.groups().values()) {
             if (candidate.members().isEmpty()
-                    && candidate.emptySinceMs() + ports.settings().offsetRetentionMs() <= logTimeMs) {
+                    && candidate.emptySinceMs() + dependencies.settings().offsetRetentionMs() <= logTimeMs) {
                 expired.add(new GroupRequest.ExpireOffsets(candidate.name(), logTimeMs));
             }
         }

@@ -6,15 +6,15 @@ import dev.balsa.raft.runtime.RaftHost;
 
 /** The registry of this broker's group coordinator replicas. Thread-safe. */
 public final class Coordinators extends CoordinatorRegistry<GroupCoordinator, StoredGroups> {
-    private final CoordinatorPorts ports;
+    private final CoordinatorDependencies dependencies;
 
-    public Coordinators(RaftHost host, CoordinatorPorts ports) {
-        super(host, ports.stores(), ports.worker(), ports.wallClock());
-        this.ports = ports;
+    public Coordinators(RaftHost host, CoordinatorDependencies dependencies) {
+        super(host, dependencies.stores(), dependencies.worker(), dependencies.wallClock());
+        this.dependencies = dependencies;
     }
 
     @Override
     protected GroupCoordinator create(int partition, RaftGroup group, StoredGroups store) {
-        return new GroupCoordinator(partition, group, ports, store);
+        return new GroupCoordinator(partition, group, dependencies, store);
     }
 }

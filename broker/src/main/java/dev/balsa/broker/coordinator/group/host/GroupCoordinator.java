@@ -19,7 +19,7 @@ import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.metadata.TransactionParticipant;
 import dev.balsa.broker.metadata.TransactionRegistrar;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.RaftGroup;
@@ -53,7 +53,7 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
 
     private final int partition;
     private final RaftGroup group;
-    private final CoordinatorPorts ports;
+    private final CoordinatorDependencies dependencies;
     private final StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime;
     private final Runnable topicListener = this::onTopicsChanged;
     private final TransactionFence fence = new TransactionFence();
@@ -62,21 +62,21 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
     /** Event loop only. */
     private @Nullable ActiveCoordinator active;
 
-    GroupCoordinator(int partition, RaftGroup group, CoordinatorPorts ports, StoredGroups store) {
+    GroupCoordinator(int partition, RaftGroup group, CoordinatorDependencies dependencies, StoredGroups store) {
         this.partition = partition;
         this.group = group;
-        this.ports = ports;
+        this.dependencies = dependencies;
         this.runtime = new StateMachineRuntime<>(
                 group,
                 new Machine(),
                 store,
                 OPTIONS,
-                new StateMachineRuntime.Ports(
-                        ports.worker(),
-                        ports.retention(),
-                        ports.targetAssignments().apply(group.id()),
-                        ports.fatal()));
-        ports.topics().listen(topicListener);
+                new StateMachineRuntime.Dependencies(
+                        dependencies.worker(),
+                        dependencies.retention(),
+                        dependencies.targetAssignments().apply(group.id()),
+                        dependencies.fatal()));
+        dependencies.topics().listen(topicListener);
     }
 
     @Override
@@ -85,7 +85,7 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
     }
 
     @Override
-    public GroupId id() {
+    public RaftGroupId id() {
         return group.id();
     }
 
@@ -162,7 +162,7 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
 
     /** Whether no other transaction can still change an offset that the commit compares. */
     private boolean canCompare(GroupRequest.CommitInTransaction request, PendingOffsets pending) {
-        TopicCatalog catalog = ports.topics().catalog();
+        TopicCatalog catalog = dependencies.topics().catalog();
         for (GroupRequest.Commit.Offset offset : request.commit().offsets()) {
             TopicCatalog.Topic topic = offset.expected().isEmpty() ? null : offset.findTopic(catalog);
             if (topic != null
@@ -181,7 +181,7 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
     public CompletableFuture<Void> writeMarker(TransactionMarker marker) {
         TransactionKey transaction = new TransactionKey(marker.producerId(), marker.transactionNumber());
         fence.onMarker(transaction);
-        long deadlineNanos = ports.clock().nanos() + MARKER_TIMEOUT_NANOS;
+        long deadlineNanos = dependencies.clock().nanos() + MARKER_TIMEOUT_NANOS;
         return submit(new GroupRequest.EndTransaction(transaction, marker.isCommit()), 0, 0, deadlineNanos)
                 .thenApply(_ -> null);
     }
@@ -197,7 +197,7 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
         if (isStable.test(runtime.state().pending())) {
             return CompletableFuture.completedFuture(null);
         }
-        long nowNanos = ports.clock().nanos();
+        long nowNanos = dependencies.clock().nanos();
         var waiter = new MarkerWaiters.Waiter(
                 isStable,
                 nowNanos + Math.min(MAX_MARKER_WAIT_NANOS, (deadlineNanos - nowNanos) / 2),
@@ -243,7 +243,7 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
         }
         view = next;
         fence.onRoleChange();
-        ports.leadership().onLeaderChange(group.id(), next.term(), next.leaderId());
+        dependencies.leadership().onLeaderChange(group.id(), next.term(), next.leaderId());
     }
 
     private final class Machine implements StateMachine<GroupsState, CoordinatorRequest, GroupRecord> {
@@ -270,7 +270,7 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
 
         @Override
         public ActiveCoordinator lead() {
-            active = new ActiveCoordinator(runtime, group, ports);
+            active = new ActiveCoordinator(runtime, group, dependencies);
             active.checkTopics();
             return active;
         }
@@ -290,7 +290,7 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
 
         @Override
         public void onHalt() {
-            ports.topics().unlisten(topicListener);
+            dependencies.topics().unlisten(topicListener);
             publish(new View(view.term(), LeaderAddress.UNKNOWN_ID, false));
         }
     }

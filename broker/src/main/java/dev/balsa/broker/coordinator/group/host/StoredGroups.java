@@ -9,7 +9,7 @@ import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.replication.store.StateStore.Family;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -19,7 +19,7 @@ public final class StoredGroups extends StoredState<GroupsState> {
     private final byte[] prefix;
     private final byte[] appliedKey;
 
-    public StoredGroups(StateStore store, SnapshotFiles snapshots, GroupId group) {
+    public StoredGroups(StateStore store, SnapshotFiles snapshots, RaftGroupId group) {
         super(store, snapshots, group, GroupsState.EMPTY);
         this.prefix = StateKeys.group(group);
         this.appliedKey = StateKeys.applied(group);

@@ -15,7 +15,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.replication.statemachine.Checkpoint;
 import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.testing.TestState;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -35,7 +35,7 @@ final class TestCoordinator {
     List<GroupRecord> lastRecords = List.of();
 
     private final MemoryStateStore memory = new MemoryStateStore();
-    private final StoredGroups store = new StoredGroups(memory, TestState.snapshots(), new GroupId(1));
+    private final StoredGroups store = new StoredGroups(memory, TestState.snapshots(), new RaftGroupId(1));
     private long index;
 
     TestCoordinator(FixedTopics topics) {
@@ -70,7 +70,7 @@ final class TestCoordinator {
                     store.save(new Checkpoint<>(index, state));
                     assertEquals(
                             state,
-                            new StoredGroups(memory, TestState.snapshots(), new GroupId(1)).load(),
+                            new StoredGroups(memory, TestState.snapshots(), new RaftGroupId(1)).load(),
                             "checkpoint");
                 }
             } catch (GroupFormatException | IOException e) {

@@ -19,7 +19,7 @@ import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoReassignment;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.broker.testing.TestState;
-import dev.balsa.raft.GroupId;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.membership.Configuration;
@@ -39,7 +39,7 @@ import java.util.concurrent.CompletionException;
 
 /** A coordinator on a Raft group that the test drives manually. */
 final class CoordinatorFixture {
-    static final GroupId ID = new GroupId(9);
+    static final RaftGroupId ID = new RaftGroupId(9);
     static final UUID TOPIC = new UUID(1, 1);
     static final String GROUP = "g";
     private static final long TICK_MS = 50;
@@ -72,7 +72,7 @@ final class CoordinatorFixture {
         FakeHost host = new FakeHost();
         Coordinators coordinators = new Coordinators(
                 host,
-                new CoordinatorPorts(
+                new CoordinatorDependencies(
                         settings,
                         topics,
                         group -> new StoredGroups(memory, TestState.snapshots(), group),
@@ -81,7 +81,7 @@ final class CoordinatorFixture {
                         clock,
                         (group, term, leader) -> {},
                         group -> new NoReassignment(),
-                        retention.ports(clock),
+                        retention.dependencies(clock),
                         fatal::add));
         try {
             coordinators.start(
@@ -119,7 +119,7 @@ final class CoordinatorFixture {
         ImageBuilder image = new ImageBuilder(MetadataImage.EMPTY).version(5);
         image.apply(new TopicCreated("t", TOPIC, 1, new TreeMap<>()));
         for (int i = 0; i < partitions; i++) {
-            image.apply(new PartitionCreated(TOPIC, new PartitionImage(i, new GroupId(20 + i), List.of(SELF))));
+            image.apply(new PartitionCreated(TOPIC, new PartitionImage(i, new RaftGroupId(20 + i), List.of(SELF))));
         }
         return image.image();
     }

@@ -1,0 +1,61 @@
+package dev.balsa.broker.bootstrap;
+
+import dev.balsa.proto.internal.v1.DirectoryLineage;
+import dev.balsa.proto.internal.v1.DirectoryStart;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+
+/** The relation of a presented lineage of a directory to a remembered lineage of the same incarnation. */
+sealed interface LineageRelation {
+    /** The presented lineage contains everything that is remembered. */
+    record Continues() implements LineageRelation {}
+
+    /** The presented lineage ends earlier. Only the directory's owner can tell a delayed message from a rollback. */
+    record Behind() implements LineageRelation {}
+
+    /**
+     * The presented lineage has a start that began without something that is remembered.
+     *
+     * @param partners incarnations that could exchange Raft messages with the directory since that start
+     * @param later the presented branch began after the remembered one, so it is the restored copy
+     */
+    record Forked(Set<String> partners, boolean later) implements LineageRelation {}
+
+    static LineageRelation of(DirectoryLineage remembered, DirectoryLineage presented) {
+        DirectoryStart first = remembered.getStarts(0);
+        DirectoryStart last = lastStart(remembered);
+        for (DirectoryStart start : presented.getStartsList()) {
+            if (start.getNumber() >= first.getNumber() && start.getNumber() <= last.getNumber()) {
+                DirectoryStart known = remembered.getStarts((int) (start.getNumber() - first.getNumber()));
+                if (known.getId() != start.getId()) {
+                    return forked(presented, start, start.getTimeMs() > known.getTimeMs());
+                }
+            } else if (start.getNumber() == last.getNumber() + 1) {
+                return reaches(start.getPositionsList(), remembered.getPositionsList())
+                        ? new Continues()
+                        : forked(presented, start, true);
+            }
+        }
+        boolean continues = lastStart(presented).getNumber() >= last.getNumber()
+                && reaches(presented.getPositionsList(), remembered.getPositionsList());
+        return continues ? new Continues() : new Behind();
+    }
+
+    static DirectoryStart lastStart(DirectoryLineage lineage) {
+        return lineage.getStartsList().getLast();
+    }
+
+    /** Returns whether every journal is at least at the required position. */
+    static boolean reaches(List<Long> positions, List<Long> required) {
+        return positions.size() == required.size()
+                && IntStream.range(0, required.size()).allMatch(i -> positions.get(i) >= required.get(i));
+    }
+
+    private static Forked forked(DirectoryLineage lineage, DirectoryStart start, boolean later) {
+        Set<String> partners = new TreeSet<>(lineage.getPartnersMap().keySet());
+        partners.removeIf(partner -> lineage.getPartnersOrThrow(partner) < start.getNumber());
+        return new Forked(partners, later);
+    }
+}

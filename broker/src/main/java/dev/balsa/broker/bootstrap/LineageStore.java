@@ -1,0 +1,160 @@
+package dev.balsa.broker.bootstrap;
+
+import dev.balsa.log.io.FileIo;
+import dev.balsa.proto.internal.v1.DirectoryLineage;
+import dev.balsa.proto.internal.v1.DirectoryStart;
+import dev.balsa.proto.internal.v1.LineageState;
+import dev.balsa.proto.internal.v1.NodeState;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This node's lineage, the lineages of its peers, and the fenced directories. Changes are durable after {@link #flush}.
+ * Thread-safe; {@link #own} and {@link #fenced} never wait for the disk.
+ */
+public final class LineageStore {
+    private static final int MAX_STARTS = 64;
+
+    private final LineageFile file;
+    private final Supplier<List<Long>> positions;
+    /** By incarnation, least recently updated first. */
+    private final LinkedHashMap<String, DirectoryLineage> peers = new LinkedHashMap<>();
+
+    private volatile DirectoryLineage own;
+    private volatile Map<String, Integer> fenced;
+    private boolean dirty;
+
+    private LineageStore(LineageFile file, LineageState state, Supplier<List<Long>> positions) {
+        this.file = file;
+        this.positions = positions;
+        this.own = state.getOwn();
+        this.fenced = state.getFencedMap();
+        state.getPeersList().forEach(peer -> peers.put(peer.getIncarnation(), peer));
+    }
+
+    /**
+     * Loads the store and durably records a new start.
+     *
+     * @param start random id, time and recovered journal positions of this start
+     * @param positions the current durable position of each journal; called on any thread
+     */
+    public static LineageStore open(
+            FileIo io, Path directory, NodeState self, DirectoryStart start, Supplier<List<Long>> positions)
+            throws IOException {
+        LineageFile file = new LineageFile(io, directory);
+        LineageState.Builder state = file.read().toBuilder();
+        DirectoryLineage.Builder own = state.getOwnBuilder()
+                .setNodeId(self.getNodeId())
+                .setIncarnation(self.getIncarnation())
+                .setEndpoint(self.getEndpoint());
+        long number =
+                own.getStartsCount() == 0 ? 1 : own.getStartsList().getLast().getNumber() + 1;
+        own.addStarts(start.toBuilder().setNumber(number));
+        if (own.getStartsCount() > MAX_STARTS) {
+            own.removeStarts(0);
+        }
+        Map.copyOf(own.getPartnersMap()).forEach((partner, last) -> {
+            if (last <= number - MAX_STARTS) {
+                own.removePartners(partner);
+            }
+        });
+        LineageStore store = new LineageStore(file, state.build(), positions);
+        // Both slots: losing this start to one corrupt slot would look like a rollback.
+        store.write();
+        store.write();
+        return store;
+    }
+
+    DirectoryLineage own() {
+        return own.toBuilder().addAllPositions(positions.get()).build();
+    }
+
+    synchronized List<DirectoryLineage> peers() {
+        return List.copyOf(peers.values());
+    }
+
+    synchronized @Nullable DirectoryLineage peer(String incarnation) {
+        return peers.get(incarnation);
+    }
+
+    /** Compares a lineage with the remembered one. A directory that this node never met continues trivially. */
+    LineageRelation relation(DirectoryLineage presented) {
+        DirectoryLineage remembered = peer(presented.getIncarnation());
+        return remembered == null ? new LineageRelation.Continues() : LineageRelation.of(remembered, presented);
+    }
+
+    /** Stores a lineage that continues the remembered one. */
+    synchronized void remember(DirectoryLineage lineage) {
+        DirectoryLineage known = peers.get(lineage.getIncarnation());
+        DirectoryLineage.Builder merged = lineage.toBuilder();
+        if (known != null) {
+            known.getPartnersMap().forEach((partner, number) -> {
+                if (number
+                        >= lineage.getPartnersOrDefault(
+                                partner, lineage.getStarts(0).getNumber())) {
+                    merged.putPartners(partner, number);
+                }
+            });
+        }
+        if (!merged.build().equals(known)) {
+            peers.putLast(lineage.getIncarnation(), merged.build());
+            dirty = true;
+        }
+    }
+
+    /** Records in both lineages that this node and a peer may exchange Raft messages from now on. */
+    synchronized void addPartner(DirectoryLineage peer) {
+        remember(withPartner(peer, own));
+        own = withPartner(own, peer);
+        dirty = true;
+    }
+
+    private static DirectoryLineage withPartner(DirectoryLineage lineage, DirectoryLineage partner) {
+        return lineage.toBuilder()
+                .putPartners(
+                        partner.getIncarnation(), LineageRelation.lastStart(lineage).getNumber())
+                .build();
+    }
+
+    /** Returns the fenced directories: incarnation to node id. */
+    public Map<String, Integer> fenced() {
+        return fenced;
+    }
+
+    /** Adds to {@link #fenced}. */
+    public synchronized void fence(Map<String, Integer> directories) {
+        if (!fenced.keySet().containsAll(directories.keySet())) {
+            Map<String, Integer> all = new TreeMap<>(fenced);
+            all.putAll(directories);
+            fenced = Collections.unmodifiableMap(all);
+            dirty = true;
+        }
+    }
+
+    /** Makes all changes durable. Blocks. */
+    public synchronized void flush() throws IOException {
+        if (dirty) {
+            write();
+        }
+    }
+
+    private synchronized void write() throws IOException {
+        LineageState.Builder state = LineageState.newBuilder()
+                .setOwn(own)
+                .addAllPeers(peers.values())
+                .putAllFenced(fenced);
+        while (state.build().getSerializedSize() > LineageFile.MAX_STATE_BYTES) {
+            state.removePeers(0);
+            peers.pollFirstEntry();
+        }
+        file.write(state.build());
+        dirty = false;
+    }
+}

@@ -1,0 +1,35 @@
+package dev.balsa.broker.cluster.replica;
+
+import dev.balsa.broker.metadata.ImageStore;
+import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.replication.statemachine.ReplicaFactory;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.runtime.LogStore;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Dependencies of {@link ReplicaLifecycle}.
+ *
+ * @param internalTopics the state machine of each internal topic, by topic name
+ * @param worker runs blocking disk I/O serially
+ * @param isCaughtUp whether the local metadata has reached this process's registration
+ * @param fatal stops the broker with the given reason
+ */
+public record LifecycleDependencies(
+        ReplicaId self,
+        LogStore logs,
+        Replicas replicas,
+        Map<String, ReplicaFactory> internalTopics,
+        ImageStore images,
+        ProducerStateStore producers,
+        PartitionSettings partitionSettings,
+        RaftSettings raftSettings,
+        Executor worker,
+        BooleanSupplier isCaughtUp,
+        Consumer<String> fatal) {}

@@ -1,0 +1,28 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.runtime.GroupMessage;
+import dev.balsa.raft.runtime.PeerTransport;
+import java.util.List;
+
+/** A broker's Raft transport that drops the metadata log's messages from and to hosts that are cut off from it. */
+record MetadataFilter(PeerTransport transport, SimulatedNetwork network, int host) implements PeerTransport {
+    @Override
+    public void send(int brokerId, List<GroupMessage> messages) {
+        if (!network.isCutFromMetadata(host) && !network.isCutFromMetadata(brokerId)) {
+            transport.send(brokerId, messages);
+            return;
+        }
+        List<GroupMessage> kept = messages.stream()
+                .filter(message -> !message.group().equals(RaftGroupId.METADATA))
+                .toList();
+        if (!kept.isEmpty()) {
+            transport.send(brokerId, kept);
+        }
+    }
+
+    @Override
+    public void close() {
+        transport.close();
+    }
+}

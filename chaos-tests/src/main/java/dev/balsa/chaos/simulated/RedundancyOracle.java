@@ -1,0 +1,78 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.chaos.workload.TopicChurn;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.RaftStatus;
+import dev.balsa.raft.core.Role;
+import dev.balsa.raft.runtime.GroupDescriptor;
+import dev.balsa.raft.runtime.RaftGroup;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Determines which Raft groups would survive the loss of any one broker, from the Raft cores themselves and not from any report. */
+final class RedundancyOracle {
+    private static final Comparator<RaftStatus> BY_LOG =
+            Comparator.comparingInt(RaftStatus::lastTerm).thenComparingLong(RaftStatus::lastIndex);
+
+    private final List<SimulatedMachine> machines;
+    private final int disruptions;
+    private final Map<String, Long> commitIndexes = new TreeMap<>();
+
+    /** Records what is committed now, just before a health check is sent. */
+    RedundancyOracle(List<SimulatedMachine> machines) {
+        this.machines = machines;
+        this.disruptions = disruptions();
+        replicas()
+                .forEach((partition, replicas) -> replicas.stream()
+                        .filter(replica -> replica.commitIndex() > 0)
+                        .forEach(replica -> commitIndexes.merge(partition, replica.commitIndex(), Math::max)));
+    }
+
+    /** Describes each group without redundancy. Empty if a process stopped meanwhile, because the check may have preceded that. */
+    List<String> atRisk() {
+        if (disruptions() != disruptions) {
+            return List.of();
+        }
+        List<String> atRisk = new ArrayList<>();
+        Map<String, List<RaftStatus>> all = replicas();
+        commitIndexes.forEach((partition, commitIndex) -> {
+            List<RaftStatus> replicas = all.getOrDefault(partition, List.of());
+            List<ReplicaId> voters = replicas.stream()
+                    .max(BY_LOG)
+                    .map(newest -> newest.configuration().voters())
+                    .orElse(List.of());
+            List<ReplicaId> usable = replicas.stream()
+                    .filter(replica -> replica.role() != Role.HALTED && replica.durableIndex() >= commitIndex)
+                    .map(RaftStatus::self)
+                    .filter(voters::contains)
+                    .toList();
+            if (usable.size() - 1 <= voters.size() / 2) {
+                atRisk.add(partition + " has the voters " + voters + ", of which only " + usable
+                        + " are running and have index " + commitIndex);
+            }
+        });
+        return atRisk;
+    }
+
+    private int disruptions() {
+        return machines.stream().mapToInt(SimulatedMachine::disruptions).sum();
+    }
+
+    private Map<String, List<RaftStatus>> replicas() {
+        Map<String, List<RaftStatus>> replicas = new TreeMap<>();
+        for (SimulatedMachine machine : machines) {
+            for (RaftGroup group : machine.runningReplicas()) {
+                GroupDescriptor descriptor = group.log().descriptor();
+                // The replicas of a topic that is being deleted disappear one by one.
+                if (!TopicChurn.owns(descriptor.topic())) {
+                    replicas.computeIfAbsent(descriptor.topic() + "-" + descriptor.partition(), _ -> new ArrayList<>())
+                            .add(group.status());
+                }
+            }
+        }
+        return replicas;
+    }
+}

@@ -1,0 +1,179 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.simulation.engine.InvariantViolation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+
+/**
+ * Checks that an acknowledged record of one partition disappears only if the topic's options and the true time allow it.
+ *
+ * <p>Options apply from their request until a later change is acknowledged. What they allowed to delete by then may
+ * still be deleted afterwards. A change without an acknowledgement counts once any broker's metadata has it.
+ */
+final class RetentionOracle {
+    /** How far the time that brokers act on may be from the true time. */
+    static final long CLOCK_TOLERANCE_MS = 2_000;
+
+    /** Upper bounds on the stored size, including a segment header and control entries for each batch. */
+    private static final long RECORD_BYTES = 230;
+
+    private static final long BATCH_BYTES = 400;
+    private static final long OTHER_BYTES = 2 << 10;
+    private static final long NEVER = Long.MAX_VALUE;
+
+    /** A batch that may be in the log. Its records have the same key. */
+    static final class Write {
+        private final String key;
+        private final long[] values;
+        private final long invokedMs;
+
+        /** -1 unless acknowledged. */
+        private long baseOffset = -1;
+
+        private Write(String key, long[] values, long invokedMs) {
+            this.key = key;
+            this.values = values;
+            this.invokedMs = invokedMs;
+        }
+    }
+
+    private static final class Version {
+        private final RetentionOptions options;
+        private final long invokedMs;
+        private long committedByMs = NEVER;
+        private long supersededMs = NEVER;
+
+        Version(RetentionOptions options, long invokedMs) {
+            this.options = options;
+            this.invokedMs = invokedMs;
+        }
+    }
+
+    private final String topic;
+    private final LongSupplier nowMs;
+    private final List<Version> versions = new ArrayList<>();
+    private final List<Write> writes = new ArrayList<>();
+
+    /** The acknowledged records that no read has missed yet, by offset. */
+    private final NavigableMap<Long, Write> present = new TreeMap<>();
+
+    private long endOffset;
+
+    /** @param nowMs the true time */
+    RetentionOracle(String topic, LongSupplier nowMs) {
+        this.topic = topic;
+        this.nowMs = nowMs;
+    }
+
+    String topic() {
+        return topic;
+    }
+
+    int nextVersion() {
+        return versions.size();
+    }
+
+    /** Returns the offset after the last acknowledged record. */
+    long endOffset() {
+        return endOffset;
+    }
+
+    void onChangeInvoked(RetentionOptions options) {
+        versions.add(new Version(options, nowMs.getAsLong()));
+    }
+
+    /** Reports that a broker's metadata has this version. */
+    void onChangeCommitted(int version) {
+        Version committed = versions.get(version);
+        committed.committedByMs = Math.min(committed.committedByMs, nowMs.getAsLong());
+    }
+
+    void onChangeAcknowledged(int version) {
+        onChangeCommitted(version);
+        for (Version earlier : versions) {
+            if (earlier.committedByMs < versions.get(version).invokedMs) {
+                earlier.supersededMs = Math.min(earlier.supersededMs, nowMs.getAsLong());
+            }
+        }
+    }
+
+    Write onWriteInvoked(String key, long[] values) {
+        Write write = new Write(key, values, nowMs.getAsLong());
+        writes.add(write);
+        return write;
+    }
+
+    void onWriteRejected(Write write) {
+        writes.remove(write);
+    }
+
+    void onWriteAcknowledged(Write write, long baseOffset) {
+        write.baseOffset = baseOffset;
+        endOffset = Math.max(endOffset, baseOffset + write.values.length);
+        for (int i = 0; i < write.values.length; i++) {
+            if (present.put(baseOffset + i, write) != null) {
+                throw violation(baseOffset + i, "was acknowledged twice");
+            }
+        }
+    }
+
+    /**
+     * Checks a read that covered the offsets from {@code fromOffset} up to {@code toOffset}, exclusive.
+     *
+     * @param values the returned values by offset
+     */
+    void onRead(long fromOffset, long toOffset, Map<Long, Long> values) {
+        present.subMap(fromOffset, Math.max(fromOffset, toOffset)).entrySet().removeIf(entry -> {
+            long offset = entry.getKey();
+            Write write = entry.getValue();
+            Long value = values.get(offset);
+            if (value == null && versions.stream().noneMatch(version -> allows(version, write, offset))) {
+                throw violation(
+                        offset,
+                        "was sent at " + write.invokedMs + " ms and is gone at " + nowMs.getAsLong()
+                                + " ms, which none of these options allow: " + describeVersions(write));
+            }
+            if (value != null && value != write.values[(int) (offset - write.baseOffset)]) {
+                throw violation(offset, "has the value " + value + " of another write");
+            }
+            return value == null;
+        });
+    }
+
+    private boolean allows(Version version, Write write, long offset) {
+        long untilMs = Math.min(nowMs.getAsLong(), version.supersededMs);
+        if (version.committedByMs == NEVER || write.invokedMs > untilMs) {
+            return false;
+        }
+        RetentionOptions options = version.options;
+        long maxAgeMs = untilMs - write.invokedMs + CLOCK_TOLERANCE_MS;
+        List<Write> later = writes.stream()
+                .filter(other -> other.invokedMs <= untilMs && (other.baseOffset < 0 || other.baseOffset > offset))
+                .toList();
+        long laterBytes = later.stream()
+                .mapToLong(other -> BATCH_BYTES + RECORD_BYTES * other.values.length)
+                .sum();
+        boolean isExpired = options.retentionMs() >= 0 && maxAgeMs >= options.retentionMs();
+        boolean isExcess = options.retentionBytes() >= 0 && laterBytes + OTHER_BYTES >= options.retentionBytes();
+        boolean isSuperseded = offset < write.baseOffset + write.values.length - 1
+                || later.stream().anyMatch(other -> other.key.equals(write.key));
+        return (options.deletes() && (isExpired || isExcess))
+                || (options.compacts() && isSuperseded && maxAgeMs >= options.compactionLagMs());
+    }
+
+    private List<String> describeVersions(Write write) {
+        return versions.stream()
+                .filter(version -> version.committedByMs != NEVER && version.supersededMs >= write.invokedMs)
+                .map(version -> version.options
+                        + (version.supersededMs == NEVER ? "" : " until " + version.supersededMs + " ms"))
+                .toList();
+    }
+
+    private InvariantViolation violation(long offset, String what) {
+        return new InvariantViolation("retention", "The record at offset " + offset + " of " + topic + " " + what);
+    }
+}

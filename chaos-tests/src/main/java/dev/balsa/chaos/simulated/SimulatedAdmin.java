@@ -1,0 +1,149 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.workload.ClientProcess;
+import dev.balsa.chaos.workload.RawClient;
+import dev.balsa.chaos.workload.WorkloadContext;
+import dev.balsa.proto.v1.ClusterProblem;
+import dev.balsa.proto.v1.ClusterServiceGrpc;
+import dev.balsa.proto.v1.GetClusterRequest;
+import dev.balsa.proto.v1.GetClusterResponse;
+import dev.balsa.proto.v1.MaintenanceServiceGrpc;
+import dev.balsa.proto.v1.RecoverClusterRequest;
+import dev.balsa.simulation.engine.InvariantViolation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** The operator's client. It polls cluster health on each broker in turn, records every verdict, and runs recoveries. */
+final class SimulatedAdmin extends RawClient {
+    private static final long REQUEST_TIMEOUT_MS = 5_000;
+    private static final long WAIT_TIMEOUT_MS = 60_000;
+
+    private record Waiter(boolean clearsQuarantine, long deadlineMs, Runnable then) {}
+
+    private final List<SimulatedMachine> machines;
+    private final List<Waiter> waiters = new ArrayList<>();
+
+    private Runnable healthListener = () -> {};
+
+    SimulatedAdmin(ClientProcess process, WorkloadContext context, List<SimulatedMachine> machines) {
+        super(process, context);
+        this.machines = machines;
+    }
+
+    /**
+     * Runs {@code then} once a health check sent after this call succeeds; fails the run on a timeout.
+     *
+     * @param clearsQuarantine whether to resolve a reported divergence by removing that broker's quarantined data
+     */
+    void whenHealthy(boolean clearsQuarantine, Runnable then) {
+        waiters.add(new Waiter(clearsQuarantine, deadlineMs(), then));
+    }
+
+    /** Runs {@code cluster recover} to completion, then {@code then}; fails the run on a timeout. */
+    void recover(Runnable then) {
+        recover(List.of(), deadlineMs(), then);
+    }
+
+    /** As {@link #recover}, but declares all brokers lost except one. */
+    void recoverAlone(int survivor, List<Integer> brokers, Runnable then) {
+        recover(brokers.stream().filter(id -> id != survivor).toList(), deadlineMs(), then);
+    }
+
+    /** Runs the listener at each verdict that counts as healthy. */
+    void onHealthy(Runnable listener) {
+        healthListener = listener;
+    }
+
+    private void recover(List<Integer> lostBrokers, long deadlineMs, Runnable then) {
+        Consumer<Object> retry = outcome -> {
+            failAfter(deadlineMs, "cluster recover did not complete", outcome);
+            process.schedule(pauseMs(), () -> recover(lostBrokers, deadlineMs, then));
+        };
+        call(
+                MaintenanceServiceGrpc.getRecoverClusterMethod(),
+                RecoverClusterRequest.newBuilder()
+                        .setExecute(true)
+                        .addAllLostBrokers(lostBrokers)
+                        .build(),
+                response -> {
+                    if (response.getComplete()) {
+                        then.run();
+                    } else {
+                        retry.accept(response);
+                    }
+                },
+                retry::accept);
+    }
+
+    @Override
+    public void act() {
+        List<Waiter> waiting = List.copyOf(waiters);
+        RedundancyOracle oracle = new RedundancyOracle(machines);
+        call(
+                ClusterServiceGrpc.getGetClusterMethod(),
+                GetClusterRequest.getDefaultInstance(),
+                response -> {
+                    switchBroker();
+                    onVerdict(response, oracle, waiting);
+                },
+                error -> keepWaiting(waiting, error));
+    }
+
+    private void onVerdict(GetClusterResponse response, RedundancyOracle oracle, List<Waiter> waiting) {
+        List<ClusterProblem> diverged = response.getProblemsList().stream()
+                .filter(problem -> problem.getKind().equals("DIVERGED"))
+                .toList();
+        context.history()
+                .event(new HistoryEvent.HealthChecked(response.getHealthy(), !diverged.isEmpty(), oracle.atRisk()));
+        if (response.getHealthy() || reportsOnlyWrongClocks(response)) {
+            healthListener.run();
+            waiters.removeAll(waiting);
+            waiting.forEach(waiter -> waiter.then().run());
+            endTurn();
+            return;
+        }
+        if (waiting.stream().anyMatch(Waiter::clearsQuarantine)) {
+            diverged.forEach(problem -> machines.get(problem.getBrokerId() - 1).clearQuarantine());
+        }
+        keepWaiting(
+                waiting,
+                response.getProblemsList().stream()
+                        .map(ClusterProblem::getMessage)
+                        .toList());
+    }
+
+    /** A clock that is never corrected must not keep the operator waiting. */
+    private boolean reportsOnlyWrongClocks(GetClusterResponse response) {
+        return response.getProblemsCount() > 0
+                && machines.stream().anyMatch(SimulatedMachine::hasWrongClock)
+                && response.getProblemsList().stream()
+                        .allMatch(problem -> problem.getKind().startsWith("CLOCK"));
+    }
+
+    private void keepWaiting(List<Waiter> waiting, Object cause) {
+        waiting.forEach(waiter -> failAfter(waiter.deadlineMs(), "the cluster did not become healthy", cause));
+        endTurn();
+    }
+
+    private long deadlineMs() {
+        return process.nowMs() + WAIT_TIMEOUT_MS;
+    }
+
+    private void failAfter(long deadlineMs, String message, Object cause) {
+        if (process.nowMs() > deadlineMs) {
+            throw new InvariantViolation("liveness", message + " within " + WAIT_TIMEOUT_MS + " ms: " + cause);
+        }
+    }
+
+    /** Returns the pause before the next request, which is shorter while someone waits. */
+    long pauseMs() {
+        return random.between(10, waiters.isEmpty() ? 1_000 : 200);
+    }
+
+    @Override
+    protected long timeoutMs() {
+        return REQUEST_TIMEOUT_MS;
+    }
+}

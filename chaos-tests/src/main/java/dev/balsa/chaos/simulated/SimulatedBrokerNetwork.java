@@ -1,0 +1,49 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.peer.CallChannels;
+import dev.balsa.broker.peer.transport.RaftChannels;
+import dev.balsa.broker.peer.transport.TransportSettings;
+import dev.balsa.broker.server.BrokerNetwork;
+import dev.balsa.common.net.Endpoint;
+import io.grpc.ServerBuilder;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/** The listeners and outbound channels of a simulated broker. */
+record SimulatedBrokerNetwork(SimulatedNetwork network, SimulatedProcess process) implements BrokerNetwork {
+    private static final SimulatedChannel.Timeouts CALL_TIMEOUTS =
+            new SimulatedChannel.Timeouts(TimeUnit.SECONDS.toMicros(20), TimeUnit.SECONDS.toMicros(25));
+
+    @Override
+    public RaftChannels raftChannels(TransportSettings settings) {
+        // One timeout models both a failed keepalive ping and unacknowledged data.
+        SimulatedChannel.Timeouts timeouts = new SimulatedChannel.Timeouts(
+                microseconds(settings.connectTimeout()), microseconds(settings.keepAliveTimeout()));
+        return address -> new SimulatedChannel(network, process, address.host() + ":" + address.port(), timeouts);
+    }
+
+    private static long microseconds(Duration duration) {
+        return duration.toNanos() / 1_000;
+    }
+
+    @Override
+    public CallChannels calls() {
+        return endpoint -> new SimulatedChannel(network, process, endpoint, CALL_TIMEOUTS);
+    }
+
+    @Override
+    public ServerBuilder<?> peerListener(Endpoint endpoint, TransportSettings settings, Executor executor) {
+        return new SimulatedServer.Builder(network, process, endpoint.toString(), endpoint.port());
+    }
+
+    @Override
+    public ServerBuilder<?> clientListener(
+            Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits) {
+        return new SimulatedServer.Builder(network, process, endpoint.toString(), endpoint.port());
+    }
+
+    @Override
+    public void close() {}
+}

@@ -1,0 +1,77 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.chaos.history.History;
+import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.history.HistoryHeader;
+import dev.balsa.chaos.history.HistoryLine;
+import dev.balsa.chaos.history.HistoryRecorder;
+import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
+import dev.balsa.simulation.engine.Trace;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** The history of a simulated run, which is short enough to keep in memory. */
+final class SimulatedHistory implements History, HistoryRecorder {
+    private final SimulatedWorld world;
+    private final HistoryHeader header;
+    private final List<HistoryLine> lines = new ArrayList<>();
+    private long nextOperation = 1;
+    private long acknowledged;
+
+    SimulatedHistory(SimulatedWorld world, HistoryHeader header) {
+        this.world = world;
+        this.header = header;
+    }
+
+    @Override
+    public HistoryHeader header() {
+        return header;
+    }
+
+    @Override
+    public void forEach(Sink sink) throws IOException {
+        for (HistoryLine line : lines) {
+            sink.line(line);
+        }
+    }
+
+    /** Returns the number of records acknowledged so far. */
+    long acknowledged() {
+        return acknowledged;
+    }
+
+    @Override
+    public void event(HistoryEvent event) {
+        long timeNs = TimeUnit.MICROSECONDS.toNanos(world.queue().nowUs());
+        lines.add(new HistoryLine(lines.size() + 2, timeNs, event));
+        world.trace().record(Trace.NO_NODE, event.getClass().getSimpleName(), lines.size(), event);
+    }
+
+    @Override
+    public long invoked(int process, Request request) {
+        long operation = nextOperation++;
+        event(new HistoryEvent.Invoked(process, operation, request));
+        return operation;
+    }
+
+    @Override
+    public void succeeded(int process, long operation, Request request, Response response) {
+        if (response instanceof Response.Sent && request instanceof Request.Send send) {
+            acknowledged += send.values().length;
+        }
+        event(new HistoryEvent.Succeeded(process, operation, request.function(), response));
+    }
+
+    @Override
+    public void rejected(int process, long operation, Request request, String error) {
+        event(new HistoryEvent.Rejected(process, operation, request.function(), error));
+    }
+
+    @Override
+    public void unknown(int process, long operation, Request request, String error) {
+        event(new HistoryEvent.Unknown(process, operation, request.function(), error));
+    }
+}

@@ -1,0 +1,534 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.server.Broker;
+import dev.balsa.broker.server.BrokerDependencies;
+import dev.balsa.broker.server.BrokerSettings;
+import dev.balsa.broker.server.Node;
+import dev.balsa.broker.replication.store.MemoryStateStore;
+import dev.balsa.broker.replication.store.StateStore;
+import dev.balsa.chaos.plan.Misconfiguration;
+import dev.balsa.log.JournaledLogStore;
+import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.crash.PowerCutException;
+import dev.balsa.raft.runtime.MultiRaftHost;
+import dev.balsa.raft.runtime.RaftGroup;
+import dev.balsa.simulation.engine.InvariantViolation;
+import dev.balsa.simulation.engine.Randomness;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A simulated machine: a disk, a clock and at most one broker process. */
+final class SimulatedMachine {
+    /** Notified when a broker exits on its own. */
+    interface ExitListener {
+        void onExit(SimulatedMachine machine, String reason);
+    }
+
+    private record Backup(CrashFs disk, MemoryStateStore state) {}
+
+    /** A planned crash happens after this time at the latest, since a waiting node does not use its disk. */
+    private static final long CRASH_TIMEOUT_US = 4_000_000;
+
+    private static final Path DATA = Path.of("/data");
+    private static final Path QUARANTINE = DATA.resolve("quarantine");
+    private static final long EPOCH_MS = 1_700_000_000_000L;
+    private static final long BACKGROUND_INTERVAL_US = 10_000;
+    private static final int MAX_ITERATIONS = 100_000;
+    private static final long SYNC_MIN_US = 80;
+    private static final long SYNC_MAX_US = 900;
+
+    /** A power cut happens within this many disk operations, or after the timeout below. */
+    private static final int MAX_CHANGES_TO_CUT = 40;
+
+    private static final long CUT_AFTER_US = 20_000;
+    private static final int LOST_BATCHES = 50;
+
+    private final SimulatedWorld world;
+    private final SimulatedNetwork network;
+    private final int id;
+
+    /** Added to broker ids to get host numbers; not 0 on a machine that runs a copy. */
+    private final int firstHost;
+
+    private final ExitListener exitListener;
+    private final Randomness random;
+    private CrashFs disk;
+    private MemoryStateStore state = new MemoryStateStore();
+    private long wallOffsetMs;
+    private long clockErrorMs;
+    private Consumer<MetadataImage> imageWatcher = _ -> {};
+    private long watchedVersion = -1;
+    private int syncDelayMs;
+    private int starts;
+    private final int brokers;
+    private Misconfiguration mistake = Misconfiguration.NONE;
+    private @Nullable Backup backup;
+    private boolean mayBeRolledBack;
+    private boolean changesMembership;
+    private final Map<String, String> extraOptions = new TreeMap<>();
+    private int disruptions;
+    private long operationsAtStart = -1;
+    private long startupOperations;
+    private @Nullable Runnable afterCrash;
+    private @Nullable Node node;
+    private @Nullable SimulatedProcess process;
+    private @Nullable SimulatedPlatform platform;
+    private boolean isJournalDue;
+    private boolean isJournalIdle;
+    private boolean isCutPending;
+    private @Nullable String fatal;
+
+    SimulatedMachine(SimulatedWorld world, SimulatedNetwork network, int id, int brokers, ExitListener exitListener) {
+        this(world, network, id, 0, brokers, exitListener);
+    }
+
+    private SimulatedMachine(
+            SimulatedWorld world, SimulatedNetwork network, int id, int firstHost, int brokers, ExitListener exitListener) {
+        this.firstHost = firstHost;
+        this.brokers = brokers;
+        this.world = world;
+        this.network = network;
+        this.id = id;
+        this.exitListener = exitListener;
+        this.random = world.random("machine-" + host());
+        this.disk = new CrashFs(random.nextLong());
+    }
+
+    int id() {
+        return id;
+    }
+
+    int host() {
+        return firstHost + id;
+    }
+
+    /** Returns a stopped machine with this broker's id and an empty disk, configured with no address of the cluster. */
+    SimulatedMachine emptyTwin() {
+        SimulatedMachine twin = new SimulatedMachine(world, network, id, Hosts.FIRST_COPY, brokers, (_, _) -> {});
+        twin.extraOptions.putAll(extraOptions);
+        return twin;
+    }
+
+    /** As {@link #emptyTwin}, but with a crash-consistent copy of the disk. */
+    SimulatedMachine copy() {
+        SimulatedMachine copy = emptyTwin();
+        copy.disk = disk.afterPowerCut(random);
+        copy.state = state.crashed(Integer.MAX_VALUE);
+        return copy;
+    }
+
+    /** Reports the broker's metadata after each event that changed it. */
+    void watchImages(Consumer<MetadataImage> watcher) {
+        imageWatcher = watcher;
+    }
+
+    /** Sets the addresses for the following starts. */
+    void configure(Misconfiguration mistake) {
+        this.mistake = mistake;
+    }
+
+    /** Balances leaders within a simulated run, and rejoins with an empty disk after a decommission. */
+    void enableMembershipChanges() {
+        changesMembership = true;
+    }
+
+    /** Adds broker options for the following starts. */
+    void addOptions(Map<String, String> options) {
+        extraOptions.putAll(options);
+    }
+
+    /** Returns the broker's metadata; empty while there is no broker. */
+    MetadataImage image() {
+        Broker broker = process == null || node == null ? null : node.broker();
+        return broker == null ? MetadataImage.EMPTY : broker.image();
+    }
+
+    /** Calls the application layer in the broker's process, as a front end would. Does nothing if there is no broker. */
+    void serve(long delayUs, Consumer<BrokerApi> call) {
+        if (process != null) {
+            process.in(delayUs, () -> {
+                Broker broker = node == null ? null : node.broker();
+                if (broker != null) {
+                    call.accept(broker.api());
+                }
+            });
+        }
+    }
+
+    /** Returns the replicas of the process; empty while it is stopped or paused. */
+    List<RaftGroup> runningReplicas() {
+        MultiRaftHost host =
+                process == null || process.isFrozen() || platform == null || node == null || node.broker() == null
+                        ? null
+                        : platform.loops();
+        return host == null ? List.of() : host.groups();
+    }
+
+    /** Returns the most disk operations between a start and the broker being ready. */
+    long startupOperations() {
+        return startupOperations;
+    }
+
+    int quiescentReplicas() {
+        MultiRaftHost host = platform == null ? null : platform.loops();
+        return host == null ? 0 : host.quiescentReplicas();
+    }
+
+    /** Returns how often the process has been stopped or paused. */
+    int disruptions() {
+        return disruptions;
+    }
+
+    /** The store models the files in its directory, and is lost when they are wiped or quarantined. */
+    private StateStore openState(Path directory) throws IOException {
+        if (!disk.exists(directory)) {
+            state = new MemoryStateStore();
+            disk.createDirectories(directory);
+        }
+        disk.syncDirectory(DATA);
+        return state;
+    }
+
+    boolean isRunning() {
+        return process != null;
+    }
+
+    // ---- the process --------------------------------------------------------------------------------------------
+
+    void start() {
+        if (process != null) {
+            return;
+        }
+        starts++;
+        operationsAtStart = disk.operations();
+        fatal = null;
+        isJournalDue = false;
+        isJournalIdle = false;
+        SimulatedProcess[] made = new SimulatedProcess[1];
+        made[0] = new SimulatedProcess(world.queue(), host(), event -> run(made[0], event));
+        process = made[0];
+        made[0].in(0, () -> open(made[0]));
+        scheduleBackgroundWork(made[0], BACKGROUND_INTERVAL_US);
+    }
+
+    private void open(SimulatedProcess self) {
+        Randomness seeds = Randomness.stream(world.seed(), "broker-" + host() + "-" + starts);
+        SimulatedPlatform runsOn = new SimulatedPlatform(world, network, self, this::openState, seeds);
+        platform = runsOn;
+        InstantSource wallClock = () -> Instant.ofEpochMilli(EPOCH_MS + world.nowMs() + wallOffsetMs + clockErrorMs);
+        BrokerDependencies dependencies = new BrokerDependencies(
+                world::nowNanos,
+                wallClock,
+                seeds::nextLong,
+                disk,
+                () -> new UUID(seeds.nextLong(), seeds.nextLong()),
+                runsOn);
+        try {
+            node = Node.start(settings(), dependencies, reason -> fatal = reason);
+        } catch (IOException | ConfigException e) {
+            fatal = "failed to start: " + e;
+        }
+    }
+
+    private BrokerSettings settings() throws ConfigException {
+        return BrokerSettings.of(new ConfigReader()
+                .overrides(mistake.options(
+                        id,
+                        brokers,
+                        broker -> Hosts.listener(firstHost + broker),
+                        broker -> Hosts.peerListener(firstHost + broker)))
+                .overrides(Map.of(
+                        "node.id",
+                        Integer.toString(id),
+                        "log.dir",
+                        DATA.toString(),
+                        "journal.file.bytes",
+                        "2MiB",
+                        "journal.files",
+                        "4",
+                        "raft.loops",
+                        "1",
+                        "leader.rebalance.delay.ms",
+                        changesMembership ? "2000" : "20000",
+                        "offsets.topic.num.partitions",
+                        "2",
+                        "transaction.state.log.num.partitions",
+                        "2",
+                        "group.min.session.timeout.ms",
+                        "1000"))
+                .overrides(extraOptions)
+                .read());
+    }
+
+    /** Runs one event of the process, then drains its event loop. */
+    private void run(SimulatedProcess self, Runnable event) {
+        try {
+            event.run();
+            if (!disk.isCut()) {
+                drainEventLoop(self);
+            }
+        } catch (PowerCutException cut) {
+            world.trace().count(id, "cut", 0);
+        } catch (InvariantViolation violation) {
+            throw violation;
+        } catch (RuntimeException | Error e) {
+            if (!disk.isCut()) {
+                throw new InvariantViolation("no-exception", "broker " + id + ": " + e, e);
+            }
+        }
+        MetadataImage image = image();
+        if (image.version() != watchedVersion) {
+            watchedVersion = image.version();
+            imageWatcher.accept(image);
+        }
+        if (disk.isCut()) {
+            if (afterCrash != null && !isCutPending && random.chance(0.5)) {
+                kill();
+            } else {
+                losePower();
+            }
+            return;
+        }
+        String reason = fatal;
+        if (reason != null && process == self) {
+            end(self);
+            disk = disk.afterKill();
+            if (changesMembership && reason.contains("was decommissioned")) {
+                wipe();
+                start();
+            } else if (mistake == Misconfiguration.NONE) {
+                exitListener.onExit(this, reason);
+            }
+        }
+    }
+
+    private void drainEventLoop(SimulatedProcess self) {
+        SimulatedPlatform runsOn = platform;
+        MultiRaftHost loops = runsOn == null ? null : runsOn.loops();
+        if (loops == null) {
+            return;
+        }
+        // Each iteration handles a bounded number of events; the rest run at the same simulated time.
+        for (int iterations = 0; loops.iterate(world.nowNanos()); iterations++) {
+            if (iterations == MAX_ITERATIONS) {
+                throw new InvariantViolation("liveness", "the event loop of broker " + id + " never becomes idle");
+            }
+        }
+        // An idle journal pass changed nothing, so it cannot have caused new writes.
+        if (!isJournalIdle) {
+            scheduleJournalWrite(self);
+        }
+        isJournalIdle = false;
+    }
+
+    /** Schedules one fsync that makes all writes queued by then durable. */
+    private void scheduleJournalWrite(SimulatedProcess self) {
+        if (isJournalDue) {
+            return;
+        }
+        isJournalDue = true;
+        self.in(random.between(SYNC_MIN_US, SYNC_MAX_US) + 1_000L * syncDelayMs, () -> {
+            isJournalDue = false;
+            isJournalIdle = true;
+            for (JournaledLogStore store : Objects.requireNonNull(platform).stores()) {
+                isJournalIdle &= !store.stepJournal();
+            }
+        });
+    }
+
+    private void scheduleBackgroundWork(SimulatedProcess self, long delayUs) {
+        self.in(delayUs, () -> {
+            Objects.requireNonNull(platform).stores().forEach(JournaledLogStore::stepBackground);
+            if (operationsAtStart >= 0 && node != null && node.isReady()) {
+                startupOperations = Math.max(startupOperations, disk.operations() - operationsAtStart);
+                operationsAtStart = -1;
+            }
+            scheduleBackgroundWork(self, BACKGROUND_INTERVAL_US);
+        });
+    }
+
+    private void terminate(SimulatedProcess self) {
+        isCutPending = false;
+        disruptions++;
+        self.die();
+        process = null;
+        platform = null;
+        if (afterCrash != null) {
+            afterCrash.run();
+            afterCrash = null;
+        }
+    }
+
+    private void end(SimulatedProcess self) {
+        terminate(self);
+        network.onProcessDeath(self);
+    }
+
+    // ---- faults ----
+
+    /** Simulates SIGKILL: the page cache survives, but data buffered in the process is lost. */
+    void kill() {
+        SimulatedProcess self = process;
+        if (self != null) {
+            end(self);
+            disk = disk.afterKill();
+            crashStateStore();
+        }
+    }
+
+    /** Cuts the power, either now or during one of the next disk operations. */
+    void cutPower() {
+        SimulatedProcess self = process;
+        if (self == null) {
+            network.onPowerLost(host());
+            disk = disk.afterPowerCut(random);
+            return;
+        }
+        isCutPending = true;
+        disk.cutAtOperation(disk.operations() + random.between(1, MAX_CHANGES_TO_CUT));
+        world.queue().in(CUT_AFTER_US, () -> {
+            if (process == self) {
+                disk.powerOff();
+                losePower();
+            }
+        });
+    }
+
+    private void losePower() {
+        SimulatedProcess self = process;
+        if (self == null) {
+            return;
+        }
+        network.onPowerLost(host());
+        terminate(self);
+        disk = disk.afterPowerCut(random);
+        crashStateStore();
+    }
+
+    private void crashStateStore() {
+        state = state.crashed(random.chance(0.5) ? Integer.MAX_VALUE : random.between(0, LOST_BATCHES));
+    }
+
+    /** Restores power, first applying any pending cut. */
+    void powerOn() {
+        if (isCutPending) {
+            disk.powerOff();
+            losePower();
+        }
+        network.onPowerRestored(host());
+    }
+
+    /** Kills the starting process, or cuts its power, at this disk operation from now. Runs {@code then} when the process has ended. */
+    void crashAt(int operation, Runnable then) {
+        SimulatedProcess self = process;
+        afterCrash = then;
+        disk.cutAtOperation(disk.operations() + operation);
+        world.queue().in(CRASH_TIMEOUT_US, () -> {
+            if (process == self) {
+                kill();
+            }
+        });
+    }
+
+    /** Fails the run if the node quarantined a data directory that was never rolled back. */
+    void checkQuarantine() {
+        if (!mayBeRolledBack
+                && disk.exists(QUARANTINE)
+                && !disk.list(QUARANTINE).isEmpty()) {
+            throw new InvariantViolation("no-false-rollback", "broker " + id + " quarantined an intact data directory");
+        }
+    }
+
+    void wipe() {
+        checkQuarantine();
+        mayBeRolledBack = false;
+        disk = new CrashFs(random.nextLong());
+        deleteState();
+    }
+
+    void deleteState() {
+        state = new MemoryStateStore();
+    }
+
+    /** Takes a crash-consistent copy of the disk, like a volume snapshot. */
+    void backUp() {
+        backup = new Backup(disk.afterPowerCut(random), state.crashed(Integer.MAX_VALUE));
+    }
+
+    void restore() {
+        Backup copy = Objects.requireNonNull(backup);
+        disk = copy.disk();
+        state = copy.state();
+        backup = null;
+        mayBeRolledBack = true;
+    }
+
+    /** Moves the quarantined data out of the data directory, as the health report tells the operator to. */
+    void clearQuarantine() {
+
+        if (afterCrash != null || !disk.exists(QUARANTINE)) {
+            return;
+        }
+        try {
+            for (String name : disk.list(QUARANTINE)) {
+                disk.rename(QUARANTINE.resolve(name), DATA.resolveSibling(name));
+            }
+            disk.syncDirectory(QUARANTINE);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    void freeze() {
+        SimulatedProcess self = process;
+        if (self != null) {
+            disruptions++;
+            self.freeze();
+        }
+    }
+
+    void thaw() {
+        SimulatedProcess self = process;
+        if (self != null) {
+            self.thaw();
+        }
+    }
+
+    void jumpWallClock(long ms) {
+        wallOffsetMs += ms;
+    }
+
+    /** Sets the lasting error of the wall clock, to which jumps add. */
+    void setClockError(long ms) {
+        clockErrorMs = ms;
+    }
+
+    boolean hasWrongClock() {
+        return clockErrorMs != 0;
+    }
+
+    /** Sets the extra latency of each fsync. */
+    void slowSyncs(int ms) {
+        syncDelayMs = ms;
+    }
+
+    /** Makes fsync a no-op. This is a negative control: durability guarantees no longer hold. */
+    void lieAboutSyncs() {
+        disk.ignoreForce();
+        mayBeRolledBack = true;
+    }
+}

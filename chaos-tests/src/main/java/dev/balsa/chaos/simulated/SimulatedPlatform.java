@@ -1,0 +1,129 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.broker.security.BrokerSecurity;
+import dev.balsa.broker.server.BrokerNetwork;
+import dev.balsa.broker.server.BrokerPlatform;
+import dev.balsa.broker.replication.store.StateStore;
+import dev.balsa.log.JournaledLogStore;
+import dev.balsa.log.LogDirectories;
+import dev.balsa.log.LogStoreSettings;
+import dev.balsa.log.io.FileIo;
+import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.raft.runtime.HostDependencies;
+import dev.balsa.raft.runtime.HostSettings;
+import dev.balsa.raft.runtime.MultiRaftHost;
+import dev.balsa.simulation.engine.Randomness;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The platform of a simulated broker. The machine steps its event loop and journal. */
+final class SimulatedPlatform implements BrokerPlatform {
+    private static final String DERIVED_STATE = "balsa-state-";
+    private static final String SEGMENT_READS = "balsa-cold-read-";
+    private static final long HANDOVER_US = 15;
+    private static final long READ_MAX_US = 600;
+
+    /** Small, so that a run recycles journal files and rolls segments. */
+    private static final int JOURNAL_FILE_BYTES = 2 << 20;
+
+    private static final int JOURNAL_FILES = 3;
+    private static final SegmentSettings SEGMENTS = new SegmentSettings(256 << 10, 4 << 10);
+
+    /** Opens the state store of a directory. */
+    interface StateStores {
+        StateStore open(Path directory) throws IOException;
+    }
+
+    private final SimulatedWorld world;
+    private final SimulatedNetwork network;
+    private final SimulatedProcess process;
+    private final StateStores state;
+    private final Randomness random;
+    private @Nullable MultiRaftHost loops;
+    private @Nullable LogDirectories logs;
+
+    SimulatedPlatform(
+            SimulatedWorld world, SimulatedNetwork network, SimulatedProcess process, StateStores state, Randomness random) {
+        this.world = world;
+        this.network = network;
+        this.process = process;
+        this.state = state;
+        this.random = random;
+    }
+
+    @Nullable
+    MultiRaftHost loops() {
+        return loops;
+    }
+
+    /** Returns the log stores; empty until they are opened. */
+    List<JournaledLogStore> stores() {
+        LogDirectories open = logs;
+        return open == null ? List.of() : open.stores();
+    }
+
+    @Override
+    public ScheduledExecutorService timer(String name) {
+        return new SimulatedExecutor(process, () -> HANDOVER_US);
+    }
+
+    @Override
+    public ExecutorService workers(String name, int threads, int queued) {
+        if (name.equals(DERIVED_STATE)) {
+            return new InlineExecutor();
+        }
+        LongSupplier delayUs =
+                name.equals(SEGMENT_READS) ? () -> random.between(HANDOVER_US, READ_MAX_US) : () -> HANDOVER_US;
+        return new SimulatedExecutor(process, delayUs);
+    }
+
+    @Override
+    public void runDetached(String name, Runnable task) {
+        task.run();
+    }
+
+    @Override
+    public LogDirectories logs(FileIo files, List<Path> directories, LogStoreSettings settings) throws IOException {
+        LogStoreSettings small = new LogStoreSettings(
+                JOURNAL_FILE_BYTES, JOURNAL_FILES, SEGMENTS, settings.queueBytes(), settings.memoryBytes(), 0);
+        LogDirectories opened = LogDirectories.stepped(files, directories, small, world::nowNanos);
+        logs = opened;
+        return opened;
+    }
+
+    @Override
+    public StateStore state(FileIo files, Path directory) throws IOException {
+        return state.open(directory);
+    }
+
+    @Override
+    public MultiRaftHost host(HostSettings settings, HostDependencies dependencies, BrokerNetwork brokerNetwork) {
+        HostDependencies filtered = new HostDependencies(
+                dependencies.store(),
+                new MetadataFilter(dependencies.transport(), network, process.host()),
+                dependencies.clock(),
+                dependencies.random(),
+                dependencies.blockingIo(),
+                dependencies.failures(),
+                dependencies.throttle());
+        MultiRaftHost made = MultiRaftHost.stepped(settings.withLoops(1), filtered);
+        loops = made;
+        return made;
+    }
+
+    @Override
+    public BrokerNetwork network(BrokerSecurity security) {
+        return new SimulatedBrokerNetwork(network, process);
+    }
+
+    /** The default heap, so that a run does not depend on the heap of the simulator. */
+    @Override
+    public long heapBytes() {
+        return 1L << 30;
+    }
+}

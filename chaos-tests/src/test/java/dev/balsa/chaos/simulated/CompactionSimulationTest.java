@@ -1,0 +1,22 @@
+package dev.balsa.chaos.simulated;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.chaos.workload.LoadKind;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Compacted topics under faults in the whole-cluster simulator. */
+@Tag("long")
+class CompactionSimulationTest {
+    @ParameterizedTest
+    @CsvSource({"3, 1", "5, 2"})
+    void everyReplicaHoldsTheLatestValuesAndNoDeletedKey(int brokers, long seed) {
+        SimulatedResult result = SimulatedRun.run(
+                seed,
+                SimulatedOptions.DEFAULT.withFaultsMs(15_000).withBrokers(brokers).withLoad(LoadKind.COMPACTION));
+
+        assertTrue(result.passed(), result::toString);
+    }
+}

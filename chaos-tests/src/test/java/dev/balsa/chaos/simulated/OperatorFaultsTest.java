@@ -1,0 +1,87 @@
+package dev.balsa.chaos.simulated;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.chaos.plan.Fault;
+import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.OperatorPlan;
+import dev.balsa.chaos.plan.OperatorScript;
+import dev.balsa.chaos.plan.Plan;
+import dev.balsa.chaos.plan.PlannedFault;
+import dev.balsa.chaos.plan.Target;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Operator faults and crashes during bootstrap in the whole-cluster simulator. */
+@Tag("long")
+class OperatorFaultsTest {
+    static List<FaultKind> kinds() {
+        return OperatorScript.KINDS;
+    }
+
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void onlyARollbackWithoutAWitnessLosesRecords(FaultKind kind) {
+        SimulatedResult result = SimulatedRun.run(
+                1, with(new PlannedFault(1, 0, 2_000, new Fault.Operator(kind), new Target.Leader("orders-0"))));
+        assertTrue(result.passed(), result::toString);
+        assertEquals(
+                kind == FaultKind.RESTORE_WITHOUT_WITNESS, result.checkResult().reportedLosses() > 0, result::toString);
+    }
+
+    @Test
+    void fiveBrokersRecoverFromARollbackWithoutAWitness() {
+        Fault restore = new Fault.Operator(FaultKind.RESTORE_WITHOUT_WITNESS);
+        SimulatedResult result = SimulatedRun.run(
+                1,
+                with(new PlannedFault(1, 0, 2_000, restore, new Target.Leader("orders-0")))
+                        .withBrokers(5));
+        assertTrue(result.passed(), result::toString);
+    }
+
+    @Test
+    void everyDiskIsWipedInTurnGatedOnlyByHealth() {
+        PlannedFault[] wipes = IntStream.rangeClosed(1, 3)
+                .mapToObj(id ->
+                        new PlannedFault(id, 0, 0, new Fault.Operator(FaultKind.WIPE_DISK), new Target.Broker(id)))
+                .toArray(PlannedFault[]::new);
+        SimulatedResult result = SimulatedRun.run(2, with(wipes));
+        assertTrue(result.passed(), result::toString);
+    }
+
+    /** Broker 1 creates the cluster; broker 2 joins it. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void bootstrapSurvivesACrashAtEveryDiskOperation(int broker) {
+        long steps = SimulatedRun.bootstrap(0, with());
+        System.out.println("bootstrap takes " + steps + " disk operations");
+        assertTrue(
+                steps > 0 && steps <= OperatorPlan.BOOTSTRAP_STEPS,
+                "BOOTSTRAP_STEPS must cover " + steps + " operations");
+        IntStream.rangeClosed(1, (int) steps).parallel().forEach(step -> {
+            PlannedFault crash = new PlannedFault(1, 0, 0, new Fault.BootstrapCrash(step), new Target.Broker(broker));
+            assertDoesNotThrow(() -> SimulatedRun.bootstrap(step, with(crash)), "seed and step " + step);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2})
+    void generatedPlanPassesAndIsDeterministic(long seed) {
+        SimulatedResult result = SimulatedRun.run(seed, SimulatedOptions.OPERATOR_FAULTS);
+        assertTrue(result.passed(), result::toString);
+        assertEquals(
+                result.traceHash(),
+                SimulatedRun.run(seed, SimulatedOptions.OPERATOR_FAULTS).traceHash());
+    }
+
+    private static SimulatedOptions with(PlannedFault... faults) {
+        return SimulatedOptions.OPERATOR_FAULTS.withBrokers(3).withPlan(new Plan(0, 4_000, List.of(faults)));
+    }
+}

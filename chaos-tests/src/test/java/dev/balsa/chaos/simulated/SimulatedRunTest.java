@@ -1,0 +1,109 @@
+package dev.balsa.chaos.simulated;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.chaos.check.Anomaly;
+import dev.balsa.chaos.check.Verdict;
+import dev.balsa.chaos.history.HistoryFile;
+import dev.balsa.chaos.plan.Fault;
+import dev.balsa.chaos.plan.Plan;
+import dev.balsa.chaos.plan.PlannedFault;
+import dev.balsa.chaos.plan.Target;
+import dev.balsa.chaos.workload.LoadKind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that cluster simulation is deterministic, passes with working disks, and detects disks that skip fsync. */
+@Tag("long")
+class SimulatedRunTest {
+    private static final SimulatedOptions SHORT = SimulatedOptions.DEFAULT.withFaultsMs(10_000);
+    private static final int MAX_LYING_RUNS = 60;
+
+    @Test
+    void sameSeedIsDeterministicAndPasses(@TempDir Path directory) throws IOException {
+        SimulatedResult first = passing(3, SHORT.withBrokers(3));
+        SimulatedResult second = passing(3, SHORT.withBrokers(3));
+        assertEquals(first.traceHash(), second.traceHash());
+        assertEquals(first.events(), second.events());
+        Path one = directory.resolve("first.jsonl");
+        Path other = directory.resolve("second.jsonl");
+        HistoryFile.write(one, first.history());
+        HistoryFile.write(other, second.history());
+        assertEquals(-1, Files.mismatch(one, other));
+    }
+
+    @Test
+    void differentSeedsDifferAndPass() {
+        SimulatedResult three = passing(4, SHORT.withBrokers(3));
+        SimulatedResult five = passing(5, SHORT.withBrokers(5));
+        assertEquals(5, five.brokers());
+        assertNotEquals(three.traceHash(), five.traceHash());
+    }
+
+    @Test
+    void drawnFeaturesAreDeterministicAndPass() {
+        assertEquals(
+                passing(22, SimulatedOptions.SWARM).traceHash(),
+                passing(22, SimulatedOptions.SWARM).traceHash());
+    }
+
+    @Test
+    void transactionsAreDeterministicAndChecked() {
+        SimulatedOptions options = SHORT.withBrokers(3).withLoad(LoadKind.TRANSACTIONS);
+        SimulatedResult result = passing(1, options);
+        assertEquals(result.traceHash(), passing(1, options).traceHash());
+        Set<Anomaly> checked = EnumSet.noneOf(Anomaly.class);
+        result.checkResult().verdicts().stream()
+                .filter(Verdict.Absent.class::isInstance)
+                .forEach(verdict -> checked.add(verdict.anomaly()));
+        assertTrue(
+                checked.containsAll(EnumSet.range(Anomaly.TORN_TRANSACTION, Anomaly.HANGING_TRANSACTION)),
+                checked::toString);
+    }
+
+    @Test
+    void transactionsPassWhileReplicasMove() {
+        passing(2, SHORT.withBrokers(5).withLoad(LoadKind.TRANSACTIONS));
+    }
+
+    @Test
+    void mostlyIdlePartitionsPass() {
+        passing(1, SimulatedOptions.DEFAULT.withLoad(LoadKind.IDLE));
+        passing(2, SimulatedOptions.DEFAULT.withBrokers(5).withLoad(LoadKind.IDLE));
+    }
+
+    private static SimulatedResult passing(long seed, SimulatedOptions options) {
+        SimulatedResult result = SimulatedRun.run(seed, options);
+        assertTrue(result.passed(), result::toString);
+        return result;
+    }
+
+    /**
+     * Negative control: records acknowledged without a real fsync are lost in a power cut. The fault is brief, because
+     * after a longer one most brokers detect the loss themselves and fail to start.
+     */
+    @Test
+    void detectsDataLossWhenFsyncIsSkipped() {
+        List<PlannedFault> faults = List.of(
+                new PlannedFault(1, 496, 0, new Fault.LyingSync(), new Target.All()),
+                new PlannedFault(2, 500, 500, new Fault.PowerCut(), new Target.All()));
+        Set<Anomaly> found = EnumSet.noneOf(Anomaly.class);
+        for (long seed = 1; seed <= MAX_LYING_RUNS && !found.contains(Anomaly.LOST_WRITE); seed++) {
+            SimulatedResult result =
+                    SimulatedRun.run(seed, SimulatedOptions.DEFAULT.withBrokers(3).withPlan(new Plan(seed, 1_000, faults)));
+            System.out.println("seed " + seed + " with lying disks: "
+                    + result.checkResult().found().size() + " anomalies");
+            result.checkResult().found().forEach(verdict -> found.add(verdict.anomaly()));
+        }
+        assertTrue(found.contains(Anomaly.LOST_WRITE), found::toString);
+    }
+}

@@ -1,0 +1,5 @@
+/** Tests of simulated clusters. */
+@NullMarked
+package dev.balsa.chaos.simulated;
+
+import org.jspecify.annotations.NullMarked;
