@@ -2,7 +2,10 @@ import java.io.IOException;
 import java.time.Duration;
 import org.apache.kafka.streams.tests.SmokeTestDriver;
 
-/** Like {@code StreamsSmokeTest FILE run}, with 1,500 records in 30 s instead of 20,000 in 90 s. Verifies once its input ends. */
+/**
+ * Like {@code StreamsSmokeTest FILE run}, with 1,500 records in 30 s instead of 20,000 in 90 s. Verifies once its input
+ * ends.
+ */
 public final class ShortSmokeDriver {
     private static final int KEYS = 10;
     private static final int RECORDS_PER_KEY = 150;

@@ -136,8 +136,7 @@ class BrokerLayersTest {
                 .resideInAPackage(API)
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(
-                        "io.grpc..", "io.netty..", "com.google..", "dev.balsa.proto..")
+                .resideInAnyPackage("io.grpc..", "io.netty..", "com.google..", "dev.balsa.proto..")
                 .check(Product.CLASSES);
     }
 
@@ -185,12 +184,7 @@ class BrokerLayersTest {
     void kafkaListenerUsesOnlyTheApplicationLayerAndValues() {
         DescribedPredicate<JavaClass> components = JavaClass.Predicates.resideInAPackage("dev.balsa..")
                 .and(JavaClass.Predicates.resideOutsideOfPackages(
-                        Product.KAFKA,
-                        Product.COMMON,
-                        API,
-                        LISTENER,
-                        "dev.balsa.broker.error",
-                        SECURITY))
+                        Product.KAFKA, Product.COMMON, API, LISTENER, "dev.balsa.broker.error", SECURITY))
                 .and(HasName.Predicates.nameMatching("(?!.*[.](AuditLog|Bytes|FeatureLevel|GroupTopic)$).*"))
                 .and(DescribedPredicate.describe("are components", type -> isComponent(type) && !type.isInterface()));
         noClasses()

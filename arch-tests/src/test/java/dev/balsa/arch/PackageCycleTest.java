@@ -22,6 +22,10 @@ class PackageCycleTest {
     /** {@code BrokerApi} gathers the subpackages of {@code api}, which use the other types of its package. */
     @Test
     void brokerSubpackagesHaveNoCycle() {
-        slices().matching("dev.balsa.broker.(**)").should().beFreeOfCycles().ignoreDependency(simpleName("BrokerApi"), alwaysTrue()).check(Product.CLASSES);
+        slices().matching("dev.balsa.broker.(**)")
+                .should()
+                .beFreeOfCycles()
+                .ignoreDependency(simpleName("BrokerApi"), alwaysTrue())
+                .check(Product.CLASSES);
     }
 }

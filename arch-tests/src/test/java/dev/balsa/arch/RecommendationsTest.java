@@ -119,7 +119,10 @@ class RecommendationsTest {
         return unknown;
     }
 
-    /** Tells options from system properties and from host, file and class names by a word that they share with a real option. */
+    /**
+     * Tells options from system properties and from host, file and class names by a word that they share with a real
+     * option.
+     */
     private boolean resemblesOption(String name) {
         List<String> words = List.of(name.split("\\."));
         return !FILE_NAME.matcher(name).matches()

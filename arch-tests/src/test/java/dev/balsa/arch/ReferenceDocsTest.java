@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.http.metrics.Metric;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicOption;
-import dev.balsa.broker.http.metrics.Metric;
 import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.config.OptionTable;
 import dev.balsa.client.config.SecurityOptions;

@@ -22,7 +22,8 @@ class TidySourceTest {
     /** The formatter wraps code, but not Javadoc. */
     @Test
     void commentsFitIn120Columns() {
-        assertEquals(List.of(), SourceTree.findAll(SourceTree.code(), Pattern.compile("^(?=.{121}) *(/\\*\\*|\\*|//) ")));
+        assertEquals(
+                List.of(), SourceTree.findAll(SourceTree.code(), Pattern.compile("^(?=.{121}) *(/\\*\\*|\\*|//) ")));
     }
 
     @Test

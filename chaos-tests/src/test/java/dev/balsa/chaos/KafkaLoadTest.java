@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The short form of {@code balsa chaos run --load kafka,idle,compaction}, with faults aimed at leaders and coordinators. */
+/**
+ * The short form of {@code balsa chaos run --load kafka,idle,compaction}, with faults aimed at leaders and
+ * coordinators.
+ */
 @Tag("long")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class KafkaLoadTest {

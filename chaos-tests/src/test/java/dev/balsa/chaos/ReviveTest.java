@@ -39,7 +39,10 @@ class ReviveTest {
         }
     }
 
-    /** The first broker cannot become ready alone, so {@code up} must notice the others exiting while it waits for that one. */
+    /**
+     * The first broker cannot become ready alone, so {@code up} must notice the others exiting while it waits for that
+     * one.
+     */
     @Test
     void aMajorityThatIsStillExitingIsStartedAgain() throws Exception {
         Path home = Path.of("target/chaos/revive-majority").toAbsolutePath();

@@ -19,8 +19,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three nodes with the sample configuration take text (this project's documentation, repeated) from one producer while each disk in turn
- * is wiped, gated only by {@code balsa cluster health}. {@code -Dbalsa.replacement.megabytes} sets the amount.
+ * Three nodes with the sample configuration take text (this project's documentation, repeated) from one producer while
+ * each disk in turn is wiped, gated only by {@code balsa cluster health}. {@code -Dbalsa.replacement.megabytes} sets
+ * the amount.
  */
 @Tag("long")
 class RollingDiskReplacementTest {

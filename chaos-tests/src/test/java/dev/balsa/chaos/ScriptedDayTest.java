@@ -34,9 +34,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * An operator's day under load, with default client retries: grow from three brokers to five, rebalance while the controller is killed, move a
- * controller, decommission a running and a dead broker, and restart the rest. No request fails, no record is lost or duplicated, and the leaders
- * end up balanced.
+ * An operator's day under load, with default client retries: grow from three brokers to five, rebalance while the
+ * controller is killed, move a controller, decommission a running and a dead broker, and restart the rest. No request
+ * fails, no record is lost or duplicated, and the leaders end up balanced.
  */
 @Tag("long")
 @Timeout(600)

@@ -14,8 +14,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * Connection options. The cluster address comes from {@code --bootstrap}, else {@code --profile}, else {@code $BALSA_BOOTSTRAP}, else the
- * profile written by {@code balsa up}.
+ * Connection options. The cluster address comes from {@code --bootstrap}, else {@code --profile}, else
+ * {@code $BALSA_BOOTSTRAP}, else the profile written by {@code balsa up}.
  */
 public final class Connection {
     @Option(
@@ -78,7 +78,10 @@ public final class Connection {
                 .toList();
     }
 
-    /** Like {@link #options()}, but stops retrying after 15 s instead of a minute, since "all brokers are down" is a valid result. */
+    /**
+     * Like {@link #options()}, but stops retrying after 15 s instead of a minute, since "all brokers are down" is a
+     * valid result.
+     */
     public Map<String, String> healthCheckOptions() throws IOException {
         Map<String, String> options = options();
         options.putIfAbsent("default.api.timeout.ms", "15000");

@@ -1,6 +1,8 @@
 package dev.balsa.client;
 
-/** The calling thread was interrupted while blocked; Kafka's {@code InterruptException}. Its interrupt flag is restored. */
+/**
+ * The calling thread was interrupted while blocked; Kafka's {@code InterruptException}. Its interrupt flag is restored.
+ */
 public final class InterruptedClientException extends BalsaException {
     private static final long serialVersionUID = 1L;
 

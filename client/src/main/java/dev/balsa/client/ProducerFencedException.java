@@ -1,6 +1,9 @@
 package dev.balsa.client;
 
-/** A newer producer has initialized the same {@code transactional.id}, or has a newer epoch of this producer id. The producer must be closed. */
+/**
+ * A newer producer has initialized the same {@code transactional.id}, or has a newer epoch of this producer id. The
+ * producer must be closed.
+ */
 public final class ProducerFencedException extends BalsaException {
     private static final long serialVersionUID = 1L;
 

@@ -1,9 +1,9 @@
 package dev.balsa.console;
 
+import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.api.group.GroupLag;
 import dev.balsa.broker.api.group.PartitionPositions;
-import dev.balsa.broker.api.Result;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;

@@ -54,7 +54,8 @@ record OriginGuard(Set<String> hosts) {
 
     /**
      * Against cross-site request forgery. Browsers send {@code Sec-Fetch-Site} only to HTTPS and loopback addresses,
-     * but {@code Origin} with every POST. A JSON body from another origin also needs a preflight, which is never granted.
+     * but {@code Origin} with every POST. A JSON body from another origin also needs a preflight, which is never
+     * granted.
      */
     Optional<String> checkOrigin(String method, HttpFields headers) {
         String site = headers.get("Sec-Fetch-Site");

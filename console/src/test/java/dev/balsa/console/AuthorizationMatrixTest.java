@@ -44,7 +44,10 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Requests every route from both brokers, so also relayed: without credentials, with every right but the needed one, and with only that. */
+/**
+ * Requests every route from both brokers, so also relayed: without credentials, with every right but the needed one,
+ * and with only that.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AuthorizationMatrixTest {
     private static final String PASSWORD = "secret";

@@ -8,8 +8,8 @@ import com.google.gson.JsonElement;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.PortBlock;
-import dev.balsa.broker.server.BrokerLogging;
 import dev.balsa.broker.server.BrokerDependencies;
+import dev.balsa.broker.server.BrokerLogging;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.server.Node;
 import java.io.IOException;
@@ -57,7 +57,9 @@ final class LocalCluster implements AutoCloseable {
         options.put("transaction.state.log.num.partitions", "1");
         options.putAll(overrides);
         var settings = BrokerSettings.of(new ConfigReader().overrides(options).read());
-        nodes.put(id, Node.start(settings, BrokerDependencies.system(), reason -> System.err.println(id + ": " + reason)));
+        nodes.put(
+                id,
+                Node.start(settings, BrokerDependencies.system(), reason -> System.err.println(id + ": " + reason)));
     }
 
     void awaitReady() {

@@ -1,7 +1,7 @@
 package dev.balsa.kafka;
 
-import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.http.listener.ListenerDependencies;
+import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.kafka.network.KafkaServer;
 import java.io.IOException;
 

@@ -390,7 +390,9 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         }
     }
 
-    /** Creation records bypass backpressure, so on a full disk they could use up the space for votes and checkpoints. */
+    /**
+     * Creation records bypass backpressure, so on a full disk they could use up the space for votes and checkpoints.
+     */
     private void requireJournalSpace(int groups) throws IOException {
         if (reserve.isReadOnly()
                 && (long) groups * LogStoreSettings.JOURNAL_BYTES_PER_GROUP > journal.freeBytes() / 2) {
@@ -425,7 +427,9 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         return journal.position();
     }
 
-    /** Returns the {@link #journalPosition} that recovery found, before background work appended any frame. Any thread. */
+    /**
+     * Returns the {@link #journalPosition} that recovery found, before background work appended any frame. Any thread.
+     */
     public long recoveredJournalPosition() {
         return recoveredPosition;
     }
@@ -481,7 +485,8 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     }
 
     /**
-     * Has the journal thread fsync the journal, which reveals a stalled disk even when nothing is being written. Thread-safe.
+     * Has the journal thread fsync the journal, which reveals a stalled disk even when nothing is being written.
+     * Thread-safe.
      *
      * @return done once an fsync that started after this call has succeeded; never done if the disk has failed
      */
@@ -587,7 +592,10 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         }
     }
 
-    /** Sets the format of later journal writes. A store opens with the oldest format, which older versions can read. Thread-safe. */
+    /**
+     * Sets the format of later journal writes. A store opens with the oldest format, which older versions can read.
+     * Thread-safe.
+     */
     public void useJournalFormat(JournalFormat format) {
         journal.useFormat(format);
     }

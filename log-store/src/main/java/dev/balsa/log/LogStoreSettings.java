@@ -26,8 +26,8 @@ public record LogStoreSettings(
         long reserveBytes,
         boolean preallocatesJournal) {
     /**
-     * An estimate of the journal space that one idle group occupies after a checkpoint. An empty group with eight no-ops, five
-     * voters and the longest topic name takes twice as much.
+     * An estimate of the journal space that one idle group occupies after a checkpoint. An empty group with eight
+     * no-ops, five voters and the longest topic name takes twice as much.
      */
     static final int JOURNAL_BYTES_PER_GROUP = 512;
 
@@ -66,7 +66,10 @@ public record LogStoreSettings(
         this(journalFileBytes, journalFiles, segments, 256L << 20, 128L << 20, DEFAULT_RESERVE_BYTES);
     }
 
-    /** The groups that one directory can hold: a checkpoint copies the state of each, which may take a quarter of the journal. */
+    /**
+     * The groups that one directory can hold: a checkpoint copies the state of each, which may take a quarter of the
+     * journal.
+     */
     public long maxGroups() {
         return (long) journalFiles * journalFileBytes / 4 / JOURNAL_BYTES_PER_GROUP;
     }

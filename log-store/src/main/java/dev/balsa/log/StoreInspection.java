@@ -116,7 +116,9 @@ public final class StoreInspection implements AutoCloseable {
         void accept(Entry entry) throws IOException;
     }
 
-    /** Reads a replica's whole log: its segments up to the checkpoint, then the journal, including any uncommitted tail. */
+    /**
+     * Reads a replica's whole log: its segments up to the checkpoint, then the journal, including any uncommitted tail.
+     */
     public void entries(Replica replica, EntryVisitor visitor) throws IOException {
         try (SegmentInspection segments = segments(replica)) {
             for (SegmentInspection.Segment segment : segments.segments()) {

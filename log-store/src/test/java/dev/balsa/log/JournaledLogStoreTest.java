@@ -62,7 +62,12 @@ class JournaledLogStoreTest {
 
     private static GroupDescriptor descriptor(long group, String topic, int partition) {
         return new GroupDescriptor(
-                new RaftGroupId(group), topic, new UUID(9, group), partition, SELF, Configuration.ofVoters(List.of(SELF)));
+                new RaftGroupId(group),
+                topic,
+                new UUID(9, group),
+                partition,
+                SELF,
+                Configuration.ofVoters(List.of(SELF)));
     }
 
     private static PartitionLog create(JournaledLogStore store, GroupDescriptor descriptor) throws IOException {

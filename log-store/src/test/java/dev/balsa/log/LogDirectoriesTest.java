@@ -87,7 +87,8 @@ class LogDirectoriesTest {
     void newReplicasGoToLeastLoadedDirectory() throws IOException {
         LogDirectories logs = open();
         logs.create(List.of(StoreFixture.descriptor(RaftGroupId.METADATA.value())));
-        assertEquals(A, directoryOf(logs, RaftGroupId.METADATA.value()), "the metadata group is in the first directory");
+        assertEquals(
+                A, directoryOf(logs, RaftGroupId.METADATA.value()), "the metadata group is in the first directory");
         List<GroupLog> created = logs.create(descriptors(5, 6, 7, 8, 9));
         assertEquals(
                 List.of(5L, 6L, 7L, 8L, 9L),

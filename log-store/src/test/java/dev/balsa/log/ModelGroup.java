@@ -360,7 +360,9 @@ final class ModelGroup {
                 + states.firstEntry().getValue() + "\n submitted " + states);
     }
 
-    /** A large write goes into several frames: its truncation and hard state with the first entries, then the others. */
+    /**
+     * A large write goes into several frames: its truncation and hard state with the first entries, then the others.
+     */
     private boolean isWithin(long write, State actual) {
         State after = states.get(write);
         Long lower = states.lowerKey(write);

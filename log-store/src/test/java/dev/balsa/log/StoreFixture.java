@@ -95,7 +95,12 @@ public final class StoreFixture {
 
     static GroupDescriptor descriptor(long group) {
         return new GroupDescriptor(
-                new RaftGroupId(group), "t", new UUID(9, group), (int) group, SELF, Configuration.ofVoters(List.of(SELF)));
+                new RaftGroupId(group),
+                "t",
+                new UUID(9, group),
+                (int) group,
+                SELF,
+                Configuration.ofVoters(List.of(SELF)));
     }
 
     public PartitionLog create(long group) throws IOException {

@@ -20,7 +20,10 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 
-/** Applies a deliberate bug to one source file and compiles it in memory, against the class path of this JVM. Thread-safe. */
+/**
+ * Applies a deliberate bug to one source file and compiles it in memory, against the class path of this JVM.
+ * Thread-safe.
+ */
 public final class MutantCompiler {
     /** A text replacement; {@code original} must occur exactly once in the source file. */
     public record Edit(String original, String replacement) {}

@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 
-/** Loads a second copy of this JVM's class path in which some classes are replaced. It shares only JDK types with the caller. */
+/**
+ * Loads a second copy of this JVM's class path in which some classes are replaced. It shares only JDK types with the
+ * caller.
+ */
 public final class MutantLoader extends URLClassLoader {
     private final Map<String, byte[]> mutated;
 

@@ -27,7 +27,9 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Fills one partition through the Kafka protocol, turns compaction on, and measures until the last record is cleaned. */
+/**
+ * Fills one partition through the Kafka protocol, turns compaction on, and measures until the last record is cleaned.
+ */
 final class CompactionRun {
     private static final TopicPartition KEYS = new TopicPartition("keys", 0);
     private static final String PROBE_TOPIC = "probe";
@@ -157,7 +159,9 @@ final class CompactionRun {
         }
     }
 
-    /** Sends a small record at a fixed rate while the task runs. Latency counts from the time at which a record was due. */
+    /**
+     * Sends a small record at a fixed rate while the task runs. Latency counts from the time at which a record was due.
+     */
     private static Histogram latencies(KafkaProducer<byte[], byte[]> probe, Runnable task) {
         Histogram latencies = new Histogram(3);
         AtomicReference<Exception> failure = new AtomicReference<>();

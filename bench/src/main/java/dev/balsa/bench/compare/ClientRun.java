@@ -22,7 +22,8 @@ import java.util.stream.IntStream;
 
 /**
  * Runs one workload with one client in its own JVM, so that runs share no JIT state. Arguments: {@code SCENARIO
- * CONTENDER BOOTSTRAP TOPIC WARM_UP_SECONDS SECONDS RESULT_FILE BROKER_PID...}. The system property {@value #CERTIFICATES} turns on TLS.
+ * CONTENDER BOOTSTRAP TOPIC WARM_UP_SECONDS SECONDS RESULT_FILE BROKER_PID...}. The system property
+ * {@value #CERTIFICATES} turns on TLS.
  */
 final class ClientRun {
     /** Names the directory of {@link Certificates}. */

@@ -28,8 +28,8 @@ public final class Comparison {
 
     /**
      * Scenarios with slow JIT warm-up on the broker: reads keep few threads busy, and 1,000 partitions starve the
-     * compiler of CPU. TEN is included because it is the baseline for THOUSAND. Transactions call each method too rarely
-     * to reach the JIT's thresholds sooner.
+     * compiler of CPU. TEN is included because it is the baseline for THOUSAND. Transactions call each method too
+     * rarely to reach the JIT's thresholds sooner.
      */
     private static final Set<Scenario> SLOW_TO_WARM =
             EnumSet.of(Scenario.READ, Scenario.TEN, Scenario.THOUSAND, Scenario.TRANSACTIONS_16);

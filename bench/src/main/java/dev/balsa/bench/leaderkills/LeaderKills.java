@@ -15,10 +15,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code bench/leader-kills N [--kafka M] [--kafka-client] [--warm-up S] [--minutes T] [--output FILE]}: measures failover with three brokers and
- * twelve partitions, each written sequentially with acks=all. Kills a leader N times or until the time limit; every
- * fourth victim is the active controller. Every ten kills add one freeze and one control trial. A partition's
- * unavailability is its longest gap between acknowledgements.
+ * {@code bench/leader-kills N [--kafka M] [--kafka-client] [--warm-up S] [--minutes T] [--output FILE]}: measures
+ * failover with three brokers and twelve partitions, each written sequentially with acks=all. Kills a leader N times or
+ * until the time limit; every fourth victim is the active controller. Every ten kills add one freeze and one control
+ * trial. A partition's unavailability is its longest gap between acknowledgements.
  */
 public final class LeaderKills {
     private static final int PARTITIONS = 12;

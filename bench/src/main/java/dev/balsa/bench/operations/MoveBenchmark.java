@@ -19,8 +19,9 @@ import java.util.concurrent.Future;
 import org.HdrHistogram.Histogram;
 
 /**
- * {@code bench/move [MEGABYTES] [THROTTLE_MIB] [QUIET_SECONDS]}: measures {@code acks=all} latency while replicas move. Raising a topic's
- * replication factor from 1 to 2 copies exactly its size, and makes each of the three brokers both send and receive.
+ * {@code bench/move [MEGABYTES] [THROTTLE_MIB] [QUIET_SECONDS]}: measures {@code acks=all} latency while replicas move.
+ * Raising a topic's replication factor from 1 to 2 copies exactly its size, and makes each of the three brokers both
+ * send and receive.
  */
 public final class MoveBenchmark {
 

@@ -40,6 +40,7 @@ public final class Futures {
         return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
                 .thenApply(_ -> futures.stream().map(CompletableFuture::join).toList());
     }
+
     /** Unwraps the {@link CompletionException}s that dependent stages add. */
     public static Throwable cause(@Nullable Throwable thrown) {
         Throwable cause = thrown == null ? new IllegalStateException("a request completed without a result") : thrown;

@@ -14,7 +14,10 @@ public interface Relay {
     /** Returns a relay to the handlers of another protocol. This one reaches those of the web console. */
     Relay forProtocol(String protocol);
 
-    /** The receiving side, found with {@link java.util.ServiceLoader}. Its broker need not have a listener for the protocol. */
+    /**
+     * The receiving side, found with {@link java.util.ServiceLoader}. Its broker need not have a listener for the
+     * protocol.
+     */
     interface Handler {
         /** The name of the protocol; empty for the web console. */
         default String protocol() {

@@ -1,7 +1,6 @@
 package dev.balsa.broker.api;
 
 import dev.balsa.broker.api.memory.MemoryAccount;
-
 import dev.balsa.broker.security.access.Principal;
 
 /** The caller and lifetime of one request or stream. Implemented by each front end; must be thread-safe. */
@@ -36,10 +35,12 @@ public interface RequestContext {
     default int sequence() {
         return UNORDERED;
     }
+
     /** The time available for processing, given the request's own timeout; see {@link Timeouts}. */
     default long timeoutNanos(long timeoutMs) {
         return Timeouts.effectiveNanos(timeoutMs, remainingNanos());
     }
+
     /** The time available for processing a request that has no timeout of its own. */
     default long timeoutNanos() {
         return timeoutNanos(Timeouts.DEFAULT_MS);

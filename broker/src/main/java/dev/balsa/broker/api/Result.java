@@ -16,6 +16,7 @@ public sealed interface Result<T> {
             case Failed<T> failed -> throw failed.failure().toException();
         };
     }
+
     /** Calls exactly one of the two consumers. */
     default void match(Consumer<T> onValue, Consumer<Failure> onFailure) {
         switch (this) {

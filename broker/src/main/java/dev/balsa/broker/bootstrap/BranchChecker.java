@@ -83,7 +83,8 @@ final class BranchChecker {
 
     private boolean isCopyOfOwn(DirectoryLineage known) {
         DirectoryLineage own = store.own();
-        return !known.getEndpoint().equals(own.getEndpoint()) && !(LineageRelation.of(known, own) instanceof LineageRelation.Continues);
+        return !known.getEndpoint().equals(own.getEndpoint())
+                && !(LineageRelation.of(known, own) instanceof LineageRelation.Continues);
     }
 
     private boolean isCopyOfPeer(DirectoryLineage known) {

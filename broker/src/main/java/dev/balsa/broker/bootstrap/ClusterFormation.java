@@ -103,7 +103,9 @@ public final class ClusterFormation implements Discovery {
         return self;
     }
 
-    /** Returns the identity to format with, once it is known. The caller must format before it handles another event. */
+    /**
+     * Returns the identity to format with, once it is known. The caller must format before it handles another event.
+     */
     public Optional<DataDirectory.Identity> decide() {
         callers.values().removeIf(caller -> prober.nowMs() - caller.heardMs() > CALLER_EXPIRY_MS);
         responses.keySet().removeIf(id -> !voters.containsKey(id) && !callers.containsKey(id));
@@ -178,8 +180,8 @@ public final class ClusterFormation implements Discovery {
     }
 
     /**
-     * One mistyped address must not lead into another cluster, so a single peer has to name the same controllers: as its
-     * configuration, as the current ones, or as the initial ones that have since changed.
+     * One mistyped address must not lead into another cluster, so a single peer has to name the same controllers: as
+     * its configuration, as the current ones, or as the initial ones that have since changed.
      */
     private boolean mayJoin(NodeState peer) {
         if (!isMember(peer)) {

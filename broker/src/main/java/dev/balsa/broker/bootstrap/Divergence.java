@@ -44,12 +44,16 @@ record Divergence(List<List<ReplicaId>> groups, int branchSize) {
                 1 + partners.size());
     }
 
-    /** Returns whether the witnesses give way. Otherwise the branch does, so at most half of the nodes are quarantined. */
+    /**
+     * Returns whether the witnesses give way. Otherwise the branch does, so at most half of the nodes are quarantined.
+     */
     boolean branchPrevails(int nodes) {
         return !groups.isEmpty() && 2 * branchSize >= nodes;
     }
 
-    /** Returns whether a directory that has heard from the branch may hold its entries. Every node has the metadata log. */
+    /**
+     * Returns whether a directory that has heard from the branch may hold its entries. Every node has the metadata log.
+     */
     boolean affects(String incarnation, Set<Integer> controllers) {
         return groups.stream()
                 .anyMatch(voters -> count(voters, Set.of(incarnation)) > 0

@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * The file {@code balsa.history}: two preallocated slots that are overwritten in turn, so that an update survives a torn
- * write and needs no free space. A slot holds CRC32C (4 bytes), version (4), sequence number (8), length (4) and a
+ * The file {@code balsa.history}: two preallocated slots that are overwritten in turn, so that an update survives a
+ * torn write and needs no free space. A slot holds CRC32C (4 bytes), version (4), sequence number (8), length (4) and a
  * {@link LineageState}. Not thread-safe.
  */
 final class LineageFile {

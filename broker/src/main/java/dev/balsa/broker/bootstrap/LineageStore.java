@@ -119,7 +119,8 @@ public final class LineageStore {
     private static DirectoryLineage withPartner(DirectoryLineage lineage, DirectoryLineage partner) {
         return lineage.toBuilder()
                 .putPartners(
-                        partner.getIncarnation(), LineageRelation.lastStart(lineage).getNumber())
+                        partner.getIncarnation(),
+                        LineageRelation.lastStart(lineage).getNumber())
                 .build();
     }
 

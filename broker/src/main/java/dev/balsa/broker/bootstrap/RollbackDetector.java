@@ -149,7 +149,10 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         return LineageRelation.lastStart(store.own()).getId();
     }
 
-    /** Returns whether every peer has responded or is unreachable. A majority is not enough: one peer may be the only witness. */
+    /**
+     * Returns whether every peer has responded or is unreachable. A majority is not enough: one peer may be the only
+     * witness.
+     */
     public boolean mayStart() {
         return eviction == null
                 && reportingDuplicate.isEmpty()
@@ -240,8 +243,8 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         if (!(verify(response, true) instanceof Verdict.Verified) || !exchangeFences(response)) {
             return;
         }
-        reportedDecommissioned |=
-                response.getDecommissioned() && store.relation(response.getLineage()) instanceof LineageRelation.Continues;
+        reportedDecommissioned |= response.getDecommissioned()
+                && store.relation(response.getLineage()) instanceof LineageRelation.Continues;
         if (response.getIdInUse()) {
             reportingDuplicate.add(id);
         }
@@ -351,7 +354,9 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         return verdict;
     }
 
-    /** Adopts a verified peer's fences. Returns false if it lacks some of ours, and so may be from an abandoned branch. */
+    /**
+     * Adopts a verified peer's fences. Returns false if it lacks some of ours, and so may be from an abandoned branch.
+     */
     private boolean exchangeFences(NodeState peer) {
         store.fence(peer.getFencedMap());
         if (peer.containsFenced(self.getIncarnation())) {
@@ -416,7 +421,8 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
                     "the data directory was restored from an older copy or lost synced writes: node " + witness
                             + " saw it reach journal positions " + remembered.getPositionsList()
                             + " in the run that began at "
-                            + Instant.ofEpochMilli(LineageRelation.lastStart(remembered).getTimeMs()));
+                            + Instant.ofEpochMilli(
+                                    LineageRelation.lastStart(remembered).getTimeMs()));
         }
         return false;
     }

@@ -19,8 +19,8 @@ import java.util.Properties;
 import java.util.TreeMap;
 
 /**
- * Reads a configuration in layers: defaults, then the file, then {@code BALSA_*} variables, then overrides. Strict: an option
- * that does not exist or a value out of range is an error, and all errors are reported together.
+ * Reads a configuration in layers: defaults, then the file, then {@code BALSA_*} variables, then overrides. Strict: an
+ * option that does not exist or a value out of range is an error, and all errors are reported together.
  */
 public final class ConfigReader {
     private final Map<String, ConfigKey<?>> keys = new LinkedHashMap<>();

@@ -53,8 +53,9 @@ final class BrokerLoad {
     }
 
     /**
-     * Moves load until no single move makes a topic, or else the total, more even. Every move lowers the sum of the squared loads per topic, or
-     * keeps it and lowers that of the totals, so the loop ends and repeating it moves nothing.
+     * Moves load until no single move makes a topic, or else the total, more even. Every move lowers the sum of the
+     * squared loads per topic, or keeps it and lowers that of the totals, so the loop ends and repeating it moves
+     * nothing.
      */
     void balance(Collection<TopicImage> topics, List<Integer> brokers, Mover mover) {
         boolean moved = true;

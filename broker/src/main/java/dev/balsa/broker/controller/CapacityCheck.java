@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Rejects new partitions and replicas that a node has no room for. It would run out of memory, and again after every restart. */
+/**
+ * Rejects new partitions and replicas that a node has no room for. It would run out of memory, and again after every
+ * restart.
+ */
 final class CapacityCheck {
     private CapacityCheck() {}
 

@@ -72,7 +72,10 @@ final class CommandEvaluator {
         return decision;
     }
 
-    /** A broker is ready once it has applied its registration, so no ready broker of a new cluster lacks the administrator. */
+    /**
+     * A broker is ready once it has applied its registration, so no ready broker of a new cluster lacks the
+     * administrator.
+     */
     private CommandDecision withFirstAdministrator(MetadataImage image, CommandDecision decision) {
         List<MetadataRecord> records = new ArrayList<>(decision.records());
         settings.firstAdministrator()
@@ -179,7 +182,8 @@ final class CommandEvaluator {
         return requested.validateOnly() ? new CommandDecision(List.of(), decision.result()) : decision;
     }
 
-    private CommandDecision createInternalTopic(MetadataImage image, CreateInternalTopic requested) throws FailureException {
+    private CommandDecision createInternalTopic(MetadataImage image, CreateInternalTopic requested)
+            throws FailureException {
         TopicImage present = image.topic(requested.name());
         if (present != null) {
             return new CommandDecision(List.of(), new CommandResult.TopicChanged(present, List.of()));
@@ -199,7 +203,8 @@ final class CommandEvaluator {
         List<MetadataRecord> records = new ArrayList<>(List.of(created));
         records.addAll(placePartitions(image, brokers, topicAfter(image, records, name), partitions));
         TopicImage topic = topicAfter(image, records, name);
-        return new CommandDecision(records, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, brokers)));
+        return new CommandDecision(
+                records, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, brokers)));
     }
 
     private CommandDecision addPartitions(MetadataImage image, AddPartitions requested) throws FailureException {

@@ -1,9 +1,9 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.security.access.SecurityEntry;
 import java.util.List;
 import java.util.Set;
 
@@ -40,7 +40,10 @@ public sealed interface CommandResult {
     record MembershipChanged(MetadataImage image, List<Integer> controllers, Set<Integer> alive)
             implements CommandResult {
 
-        /** Plans all remaining moves, those in progress first. Takes long in a large cluster, so call it off the event loop. */
+        /**
+         * Plans all remaining moves, those in progress first. Takes long in a large cluster, so call it off the event
+         * loop.
+         */
         public List<PartitionMove> remainingMoves() {
             return MoveScheduler.remaining(image, alive::contains);
         }

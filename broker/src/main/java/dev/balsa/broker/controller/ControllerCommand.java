@@ -66,7 +66,8 @@ public sealed interface ControllerCommand {
      *
      * @param assignmentEpoch identifies the target assignment, so that stale reports are ignored
      */
-    record ReportReplicas(RaftGroupId group, int assignmentEpoch, List<ReplicaId> replicas) implements ControllerCommand {
+    record ReportReplicas(RaftGroupId group, int assignmentEpoch, List<ReplicaId> replicas)
+            implements ControllerCommand {
         public ReportReplicas {
             replicas = List.copyOf(replicas);
         }

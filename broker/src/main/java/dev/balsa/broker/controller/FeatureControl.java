@@ -11,7 +11,10 @@ import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
 import java.util.List;
 
-/** Keeps the feature level within the range that every broker supports, and new record kinds out of the log until it is raised. */
+/**
+ * Keeps the feature level within the range that every broker supports, and new record kinds out of the log until it is
+ * raised.
+ */
 final class FeatureControl {
     private FeatureControl() {}
 

@@ -27,7 +27,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Validates the operator's membership requests and records them as goals, which {@link MoveScheduler} and the Raft leaders then pursue. */
+/**
+ * Validates the operator's membership requests and records them as goals, which {@link MoveScheduler} and the Raft
+ * leaders then pursue.
+ */
 final class MembershipControl {
 
     private static final int MAX_CONTROLLERS = 9;
@@ -60,7 +63,8 @@ final class MembershipControl {
         return new MembershipControl(image, initialControllers, command.survey()).decide(command, live);
     }
 
-    private CommandDecision decide(ControllerCommand.ChangeMembership command, LiveBrokers live) throws FailureException {
+    private CommandDecision decide(ControllerCommand.ChangeMembership command, LiveBrokers live)
+            throws FailureException {
         if (!(command.request() instanceof MembershipRequest.Describe)) {
             FeatureControl.checkLevel("changing the membership", FeatureLevel.MEMBERSHIP, image.featureLevel());
         }

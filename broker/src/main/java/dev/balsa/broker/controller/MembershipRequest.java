@@ -2,7 +2,10 @@ package dev.balsa.broker.controller;
 
 import java.util.OptionalLong;
 
-/** An operator's request to change the {@link ClusterMembership}. A throttle is in bytes per second: 0 for none, empty to keep the current one. */
+/**
+ * An operator's request to change the {@link ClusterMembership}. A throttle is in bytes per second: 0 for none, empty
+ * to keep the current one.
+ */
 public sealed interface MembershipRequest {
 
     /** Changes nothing. */

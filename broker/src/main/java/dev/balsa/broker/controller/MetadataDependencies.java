@@ -1,7 +1,7 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.metadata.MetadataPublisher;
+import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.raft.core.RaftStatus;
 import java.time.InstantSource;

@@ -34,8 +34,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This broker's replica of the metadata log. Publishes every committed change of the image and, as leader, is the active
- * controller. Thread-safe.
+ * This broker's replica of the metadata log. Publishes every committed change of the image and, as leader, is the
+ * active controller. Thread-safe.
  */
 public final class MetadataGroup implements Controller {
     /** Display name of the metadata log; reserved, so no user topic can have it. */
@@ -61,15 +61,21 @@ public final class MetadataGroup implements Controller {
     /** The store in {@code ports} must be loaded. */
     public MetadataGroup(RaftGroup group, MetadataDependencies dependencies) {
         this.dependencies = dependencies;
-        this.evaluator =
-                new CommandEvaluator(dependencies.settings(), dependencies.liveness(), dependencies.ids(), dependencies.initialControllers());
+        this.evaluator = new CommandEvaluator(
+                dependencies.settings(),
+                dependencies.liveness(),
+                dependencies.ids(),
+                dependencies.initialControllers());
         this.runtime = new StateMachineRuntime<>(
                 group,
                 new Machine(),
                 dependencies.store(),
                 OPTIONS,
                 new StateMachineRuntime.Dependencies(
-                        dependencies.worker(), dependencies.retention(), dependencies.targetAssignment(), dependencies.fatal()));
+                        dependencies.worker(),
+                        dependencies.retention(),
+                        dependencies.targetAssignment(),
+                        dependencies.fatal()));
     }
 
     /** The listener to register with the Raft host. */
@@ -94,7 +100,9 @@ public final class MetadataGroup implements Controller {
         return runtime.leadingTerm();
     }
 
-    /** As active controller, takes the next steps towards the operator's goals. Call it periodically, from one thread. */
+    /**
+     * As active controller, takes the next steps towards the operator's goals. Call it periodically, from one thread.
+     */
     public void advanceMoves(long nowNanos) {
         MetadataImage image = runtime.state();
         boolean hasWork =

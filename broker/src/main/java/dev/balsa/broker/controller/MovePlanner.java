@@ -17,8 +17,9 @@ import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /**
- * Computes the target assignments that the operator's goals require. It starts from the current targets and changes one replica at a time, and
- * every step improves the placement. A plan can therefore be cut short and computed again later, by any controller.
+ * Computes the target assignments that the operator's goals require. It starts from the current targets and changes one
+ * replica at a time, and every step improves the placement. A plan can therefore be cut short and computed again later,
+ * by any controller.
  */
 final class MovePlanner {
 

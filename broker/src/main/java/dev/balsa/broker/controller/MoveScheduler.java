@@ -21,7 +21,10 @@ import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Starts planned moves a few at a time, and retires the goals that have been reached. Keeps no state, so a new controller simply continues. */
+/**
+ * Starts planned moves a few at a time, and retires the goals that have been reached. Keeps no state, so a new
+ * controller simply continues.
+ */
 final class MoveScheduler {
 
     /** Bounds the extra disk space, and the work that a cancellation discards. */

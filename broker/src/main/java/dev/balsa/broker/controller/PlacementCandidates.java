@@ -21,7 +21,8 @@ record PlacementCandidates(List<BrokerRegistration> live, List<ReplicaId> down) 
 
     /**
      * @param unregistered initial controllers that have not registered yet
-     * @throws FailureException retriable while more brokers are expected to register, otherwise {@link ErrorReason#TOO_FEW_BROKERS}
+     * @throws FailureException retriable while more brokers are expected to register, otherwise
+     *     {@link ErrorReason#TOO_FEW_BROKERS}
      */
     static PlacementCandidates select(
             MetadataImage image, LiveBrokers liveness, List<Integer> unregistered, int replicationFactor)

@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The state of all quorums at one health check. Membership changes are validated against it, because the metadata log records neither
- * liveness nor replication progress.
+ * The state of all quorums at one health check. Membership changes are validated against it, because the metadata log
+ * records neither liveness nor replication progress.
  *
  * @param alive ids of the brokers that responded
  * @param partitions of all topics
@@ -33,8 +33,9 @@ public record QuorumSurvey(Set<Integer> alive, Quorum controllers, List<Quorum> 
     }
 
     /**
-     * Returns the groups that have a voter on these brokers and no majority of in-sync voters on the others. A broker that did not respond counts
-     * too: it may be slow, or cut off only from the broker that checked, and still be part of a quorum.
+     * Returns the groups that have a voter on these brokers and no majority of in-sync voters on the others. A broker
+     * that did not respond counts too: it may be slow, or cut off only from the broker that checked, and still be part
+     * of a quorum.
      */
     public List<PartitionId> atRiskWithout(Collection<Integer> brokers) {
         return Stream.concat(Stream.of(controllers), partitions.stream())

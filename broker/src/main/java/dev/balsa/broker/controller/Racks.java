@@ -19,7 +19,10 @@ record Racks(MetadataImage image) {
         return count;
     }
 
-    /** Returns a negative value if replacing {@code from} by {@code to} spreads the assignment better, and a positive one if worse. */
+    /**
+     * Returns a negative value if replacing {@code from} by {@code to} spreads the assignment better, and a positive
+     * one if worse.
+     */
     int costOfMove(List<Integer> assignment, int from, int to) {
         return neighbors(to, assignment) - neighbors(to, List.of(from)) - neighbors(from, assignment);
     }

@@ -1,5 +1,13 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecord.SecurityChanged;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclFilter;
 import dev.balsa.broker.security.access.AclOperation;
@@ -12,14 +20,6 @@ import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.security.access.SecurityImage;
-import dev.balsa.broker.error.ErrorReason;
-import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.FeatureLevel;
-import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.broker.metadata.MetadataRecord.SecurityChanged;
-import dev.balsa.broker.metadata.TopicName;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
@@ -62,7 +62,10 @@ final class SecurityControl {
                         changes.stream().map(SecurityChanged::entry).toList()));
     }
 
-    /** Returns the records that create the first administrator, unless it was created before. An existing user gains nothing. */
+    /**
+     * Returns the records that create the first administrator, unless it was created before. An existing user gains
+     * nothing.
+     */
     static List<MetadataRecord> bootstrap(MetadataImage image, ScramUser administrator) {
         SecurityEntry marker = new SecurityEntry.Bootstrapped(administrator.name());
         if (image.featureLevel() < FeatureLevel.SECURITY

@@ -1,11 +1,11 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.peer.protocol.CallPrincipal;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.security.Authenticator;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.broker.security.LoginSession;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.net.ChannelSecurity;
 import io.grpc.Attributes;
 import io.grpc.Context;

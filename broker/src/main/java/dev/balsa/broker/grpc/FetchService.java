@@ -2,12 +2,12 @@ package dev.balsa.broker.grpc;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.api.memory.FairExecutor;
+import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.fetch.FetchedRecords;
-import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.api.fetch.RemotePartitions;
-import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.memory.FairExecutor;
+import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

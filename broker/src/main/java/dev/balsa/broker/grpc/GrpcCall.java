@@ -1,11 +1,10 @@
 package dev.balsa.broker.grpc;
 
 import com.google.protobuf.Message;
-import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.ResponseStream;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.grpc.limits.CallTracer;
 import dev.balsa.broker.peer.Forwarder;
@@ -13,6 +12,7 @@ import dev.balsa.broker.peer.protocol.CallOrigin;
 import dev.balsa.broker.peer.protocol.CallPrincipal;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.security.access.Principal;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
@@ -43,10 +43,12 @@ final class GrpcCall implements RequestContext, ResponseStream {
         // Setting a handler also makes gRPC ignore responses to a cancelled call instead of throwing.
         this.observer.setOnCancelHandler(() -> cancelHandler.run());
     }
+
     /** Serves a unary call. */
     static <R> void serve(StreamObserver<R> observer, Handler<R> handler) {
         UnaryCalls.respond(observer, new GrpcCall(observer).run(handler));
     }
+
     /** Serves a unary call, forwarding it if the API redirects it to another broker. */
     static <Q extends Message, R> void serve(
             StreamObserver<R> observer,

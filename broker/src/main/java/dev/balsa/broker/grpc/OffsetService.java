@@ -2,10 +2,10 @@ package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.group.GroupOffset;
 import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.api.group.OffsetReset;
-import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.error.ErrorReason;

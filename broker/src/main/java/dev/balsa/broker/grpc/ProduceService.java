@@ -4,10 +4,10 @@ import static dev.balsa.proto.v1.TimestampType.TIMESTAMP_TYPE_LOG_APPEND_TIME;
 import static dev.balsa.proto.v1.TimestampType.TIMESTAMP_TYPE_UNSPECIFIED;
 
 import dev.balsa.broker.api.BrokerIdentity;
-import dev.balsa.broker.api.routing.Forwarding;
+import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProduceSession;
-import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

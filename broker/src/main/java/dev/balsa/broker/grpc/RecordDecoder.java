@@ -20,12 +20,15 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Decodes the batches of one response for a client that fetches plain records. Limits apply to the decoded records, which
- * may be far larger than their batch, so a response may end inside a batch. The first record is exempt, so that a client
- * always makes progress, unless the response budget is exhausted. Not thread-safe.
+ * Decodes the batches of one response for a client that fetches plain records. Limits apply to the decoded records,
+ * which may be far larger than their batch, so a response may end inside a batch. The first record is exempt, so that a
+ * client always makes progress, unless the response budget is exhausted. Not thread-safe.
  */
 final class RecordDecoder {
-    /** Records and headers take more than 100 bytes of heap each until the response is serialized, however small they are. */
+    /**
+     * Records and headers take more than 100 bytes of heap each until the response is serialized, however small they
+     * are.
+     */
     private static final int MAX_MESSAGES = 100_000;
     /** Bounds the heap for decompressed records, whatever the request allows. */
     private static final int MAX_BYTES = 8 << 20;

@@ -1,5 +1,8 @@
 package dev.balsa.broker.grpc;
 
+import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclFilter;
 import dev.balsa.broker.security.access.AclOperation;
@@ -8,9 +11,6 @@ import dev.balsa.broker.security.access.PatternType;
 import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.security.access.ResourceType;
 import dev.balsa.broker.security.access.ScramUser;
-import dev.balsa.broker.error.ErrorReason;
-import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.proto.v1.AclEntry;
 import dev.balsa.proto.v1.AclOperationType;
 import dev.balsa.proto.v1.AclPatternType;
@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Maps users, ACLs and quotas to and from their messages. A wire constant has the name of its Java constant after a prefix. */
+/**
+ * Maps users, ACLs and quotas to and from their messages. A wire constant has the name of its Java constant after a
+ * prefix.
+ */
 final class SecurityMessages {
     private static final String TYPE = "ACL_RESOURCE_TYPE_";
     private static final String PATTERN = "ACL_PATTERN_TYPE_";

@@ -1,7 +1,7 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.admin.SecurityApi;
 import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.proto.v1.CreateAclsRequest;

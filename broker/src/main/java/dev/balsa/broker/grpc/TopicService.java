@@ -1,7 +1,7 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.peer.Forwarder;

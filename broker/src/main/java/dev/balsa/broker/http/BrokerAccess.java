@@ -1,9 +1,9 @@
 package dev.balsa.broker.http;
 
 import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
-import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -34,7 +34,8 @@ public final class BrokerAccess {
     }
 
     /**
-     * Authenticates a request, which may block, and creates its context. That is cancelled and its memory released when the request ends.
+     * Authenticates a request, which may block, and creates its context. That is cancelled and its memory released when
+     * the request ends.
      *
      * @throws FailureException if the credentials are missing or invalid
      */
@@ -46,7 +47,10 @@ public final class BrokerAccess {
                 new MemoryAccount(memory, shares));
     }
 
-    /** Returns the status for a failed login or authorization, and adds the challenge that status 401 needs. Empty for other errors. */
+    /**
+     * Returns the status for a failed login or authorization, and adds the challenge that status 401 needs. Empty for
+     * other errors.
+     */
     public OptionalInt rejectionStatus(Failure failure, Request request, HttpFields.Mutable responseHeaders) {
         // A browser sends a password only after a challenge, also to a listener that admits anonymous clients.
         boolean mayLogIn = authenticator.accepts(AuthenticationMethod.PASSWORD)

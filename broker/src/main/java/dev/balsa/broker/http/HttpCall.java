@@ -1,8 +1,8 @@
 package dev.balsa.broker.http;
 
-import dev.balsa.broker.security.access.Principal;
-import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.memory.MemoryAccount;
+import dev.balsa.broker.security.access.Principal;
 import java.time.Duration;
 import org.eclipse.jetty.server.Request;
 

@@ -106,7 +106,10 @@ public final class HttpListener {
         return new HttpListener(server);
     }
 
-    /** Jetty 12.1 shortens the timeout of open connections only, which misses those that it has accepted but not yet opened. */
+    /**
+     * Jetty 12.1 shortens the timeout of open connections only, which misses those that it has accepted but not yet
+     * opened.
+     */
     private static NetworkConnectionLimit connectionLimit(Server server, ServerConnector connector) {
         NetworkConnectionLimit connections = new NetworkConnectionLimit(MAX_CONNECTIONS, server) {
             @Override

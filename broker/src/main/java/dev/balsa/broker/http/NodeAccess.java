@@ -10,7 +10,9 @@ public interface NodeAccess {
 
     NodeStatus status();
 
-    /** Null during log recovery and until the node has joined a cluster. A quarantine replaces it, so do not keep it. */
+    /**
+     * Null during log recovery and until the node has joined a cluster. A quarantine replaces it, so do not keep it.
+     */
     @Nullable
     BrokerAccess broker();
 

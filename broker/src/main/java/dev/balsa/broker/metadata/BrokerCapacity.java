@@ -1,8 +1,8 @@
 package dev.balsa.broker.metadata;
 
 /**
- * The numbers of replicas and partitions that a node has room for. It reports them with its heartbeats, since they change
- * with its JVM options and not with its registration.
+ * The numbers of replicas and partitions that a node has room for. It reports them with its heartbeats, since they
+ * change with its JVM options and not with its registration.
  *
  * @param maxReplicas the replicas that it can host
  * @param maxPartitions the partitions of the whole cluster whose metadata it can hold

@@ -11,13 +11,15 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * The operator's goals for brokers, controllers and placement. The steps towards them are derived from the image, so no progress is stored.
+ * The operator's goals for brokers, controllers and placement. The steps towards them are derived from the image, so no
+ * progress is stored.
  *
  * @param controllers ids of the intended voters of the metadata log; empty while they are the initial controllers
  * @param states by broker id; omits active brokers
  * @param decommissioned data directories that may never rejoin
  * @param resizing by topic id, the replication factors that partitions have yet to reach
- * @param fixedSize ids of the internal topics that no longer grow with the cluster, because the operator chose their replication factor
+ * @param fixedSize ids of the internal topics that no longer grow with the cluster, because the operator chose their
+ *     replication factor
  * @param throttleBytesPerSecond the rate at which each broker copies existing records for reassignments; 0 for no limit
  */
 public record ClusterMembership(

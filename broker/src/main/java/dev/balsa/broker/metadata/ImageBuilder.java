@@ -1,7 +1,5 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.broker.security.access.SecurityEntry;
-import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
 import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
 import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
@@ -12,6 +10,8 @@ import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
 import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
+import dev.balsa.broker.security.access.SecurityEntry;
+import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
@@ -269,8 +269,9 @@ public final class ImageBuilder {
     }
 
     /**
-     * Lost metadata entries may have allocated ids that surviving partitions and clients still use. A reused producer id would make new
-     * records look like duplicates. The gap grows with each recovery, in case the previous recovery's record was lost as well.
+     * Lost metadata entries may have allocated ids that surviving partitions and clients still use. A reused producer
+     * id would make new records look like duplicates. The gap grows with each recovery, in case the previous recovery's
+     * record was lost as well.
      */
     private void applyFence(List<ReplicaId> directories) {
         fenced = new TreeSet<>(fenced);

@@ -52,7 +52,9 @@ public record MetadataDelta(
         return tasks;
     }
 
-    /** Whether the assignment, leader preference or configuration of a partition in the previous image may have changed. */
+    /**
+     * Whether the assignment, leader preference or configuration of a partition in the previous image may have changed.
+     */
     public boolean affectsPartitionsOf(MetadataImage previous) {
         return brokersChanged
                 || !replicaChanges.isEmpty()

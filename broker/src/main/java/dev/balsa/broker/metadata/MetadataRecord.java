@@ -64,7 +64,10 @@ public sealed interface MetadataRecord {
             directories = List.copyOf(directories);
         }
 
-        /** Returns this record preceded by the level it needs. Recovery checks beforehand that every surviving broker supports it. */
+        /**
+         * Returns this record preceded by the level it needs. Recovery checks beforehand that every surviving broker
+         * supports it.
+         */
         public List<MetadataRecord> withFeatureLevel() {
             return List.of(new FeatureLevelRaised(featureLevel()), this);
         }

@@ -5,7 +5,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** A per-topic configuration option, with Kafka's name and meaning. Values are stored in the form of {@link #format}. */
+/**
+ * A per-topic configuration option, with Kafka's name and meaning. Values are stored in the form of {@link #format}.
+ */
 public enum TopicOption {
     RETENTION_MS("retention.ms", -1, Long.MAX_VALUE, "milliseconds, -1 for no limit", false),
     RETENTION_BYTES("retention.bytes", -1, Long.MAX_VALUE, "bytes of each partition, -1 for no limit", true),

@@ -1,6 +1,5 @@
 package dev.balsa.broker.metadata;
 
-
 /**
  * Names a transaction as its producer does. The producer id and epoch belong to one transaction (KIP-890), unless the
  * producer ends its transactions without a new epoch, as in version 1 of Kafka's protocol.

@@ -5,6 +5,9 @@ import dev.balsa.raft.RaftGroupId;
 /** Receives the leader changes that local replicas observe. Called on event loops; must not block. */
 @FunctionalInterface
 public interface LeadershipListener {
-    /** @param leaderId broker id of the leader of {@code term}, -1 if not known; this broker's own id if its replica leads */
+    /**
+     * @param leaderId broker id of the leader of {@code term}, -1 if not known; this broker's own id if its replica
+     *     leads
+     */
     void onLeaderChange(RaftGroupId group, int term, int leaderId);
 }

@@ -1,9 +1,9 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;

@@ -1,10 +1,11 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.replication.reassignment.ReassignmentDriver;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.TransactionMarker;
+import dev.balsa.broker.metadata.TransactionParticipant;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.compaction.CompactionTrigger;
@@ -30,11 +31,10 @@ import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.partition.retention.ControlPath;
 import dev.balsa.broker.partition.retention.RecordDeletion;
+import dev.balsa.broker.replication.reassignment.ReassignmentDriver;
 import dev.balsa.broker.replication.retention.DerivedState;
 import dev.balsa.broker.replication.retention.LogRetention;
 import dev.balsa.broker.replication.retention.SegmentPin;
-import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.broker.metadata.TransactionParticipant;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
@@ -117,17 +117,24 @@ public final class PartitionReplica implements TransactionParticipant {
         this.appliedIndex = saved.appliedIndex();
         this.abortedMemory = abortedMemory;
         this.withOpenTransactions = withOpenTransactions;
-        this.reads =
-                new ReadPath(group, log, partition, leadership, producers, settings, dependencies.clock(), dependencies.coldReads());
+        this.reads = new ReadPath(
+                group, log, partition, leadership, producers, settings, dependencies.clock(), dependencies.coldReads());
         this.produces = new ProducePath(
-                group, leadership, producers, settings, dependencies.clock(), reads::startOffset, brokerBudget, abortedMemory);
+                group,
+                leadership,
+                producers,
+                settings,
+                dependencies.clock(),
+                reads::startOffset,
+                brokerBudget,
+                abortedMemory);
         this.saver = new ProducerStateSaver(group.id(), producers, dependencies.producerStates(), group::execute);
         this.reassignment =
                 new ReassignmentDriver(group, dependencies.targetAssignments().apply(group.id()));
         this.control = new ControlPath(group, leadership);
         this.deletion = new RecordDeletion(reads, control);
-        this.retention =
-                new LogRetention(group, log, control, dependencies.retention(), new CompactionTrigger(group, log, producers));
+        this.retention = new LogRetention(
+                group, log, control, dependencies.retention(), new CompactionTrigger(group, log, producers));
         this.compaction = new ReplicaCompaction(
                 group,
                 log,
@@ -135,7 +142,10 @@ public final class PartitionReplica implements TransactionParticipant {
                 dependencies.cleaner(),
                 dependencies.retention().policies().apply(group.id()));
         this.pin = new SegmentPin(
-                group, log.maintenance(), new StoredState(), dependencies.retention().settings());
+                group,
+                log.maintenance(),
+                new StoredState(),
+                dependencies.retention().settings());
         this.snapshots = new ProducerSnapshots(group.id(), producers, dependencies.producerStates(), compaction);
         this.recovery = new ReplicaRecovery(group, log, producers, saver, state -> {
             compaction.abandonFetch();
@@ -340,8 +350,8 @@ public final class PartitionReplica implements TransactionParticipant {
     /** An inner class, so that only the Raft host can invoke these callbacks. */
     private final class Listener implements GroupListener {
         /**
-         * Exceeds the poll intervals of reassignment, retention and pinning. They are settled only after a tick in which
-         * all of them were due, which more frequent ticks can put off forever.
+         * Exceeds the poll intervals of reassignment, retention and pinning. They are settled only after a tick in
+         * which all of them were due, which more frequent ticks can put off forever.
          */
         private static final long SETTLE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_100);
 
@@ -361,7 +371,8 @@ public final class PartitionReplica implements TransactionParticipant {
             publish();
             compaction.onMembersChanged();
             log.maintenance().setServesReaders(leadership.isLeader());
-            dependencies.leadership()
+            dependencies
+                    .leadership()
                     .onLeaderChange(
                             group.id(),
                             leadership.term(),

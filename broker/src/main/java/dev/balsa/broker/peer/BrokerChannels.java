@@ -29,6 +29,7 @@ public interface BrokerChannels {
             return channel == null ? null : CallOrigin.onBehalfOf(client, channel);
         };
     }
+
     /**
      * Makes a unary call. The future fails with a {@code FailureException}; see {@link GrpcErrors#ofForwarded}.
      * Cancelling it cancels the call.

@@ -1,6 +1,5 @@
 package dev.balsa.broker.peer;
 
-import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.TopicCreator;
@@ -23,6 +22,7 @@ import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsResponse;

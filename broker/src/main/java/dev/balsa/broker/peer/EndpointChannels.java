@@ -9,8 +9,11 @@ import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps one channel per broker, opened lazily and replaced when the endpoint changes or the broker returns from an outage. Its
- * host name may have a new address by then, while the old channel is still connected to a dead or different machine. Thread-safe. */
+/**
+ * Keeps one channel per broker, opened lazily and replaced when the endpoint changes or the broker returns from an
+ * outage. Its host name may have a new address by then, while the old channel is still connected to a dead or different
+ * machine. Thread-safe.
+ */
 public final class EndpointChannels implements BrokerChannels, AutoCloseable {
     private record Open(String endpoint, int reconnects, ManagedChannel channel) {}
 

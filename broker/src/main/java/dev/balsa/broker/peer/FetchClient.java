@@ -1,10 +1,10 @@
 package dev.balsa.broker.peer;
 
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.fetch.FetchedRecords;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.fetch.RemotePartitions;
-import dev.balsa.broker.api.Result;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;

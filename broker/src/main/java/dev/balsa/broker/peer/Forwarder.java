@@ -3,8 +3,8 @@ package dev.balsa.broker.peer;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.routing.RedirectException;
 import io.grpc.MethodDescriptor;
 import java.util.concurrent.CompletableFuture;
 

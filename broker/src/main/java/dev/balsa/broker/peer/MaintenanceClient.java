@@ -34,8 +34,8 @@ import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * Sends maintenance calls to other brokers' peer listeners. Each call opens its own connection: a shared channel in reconnect backoff would
- * make a running broker look lost. Thread-safe.
+ * Sends maintenance calls to other brokers' peer listeners. Each call opens its own connection: a shared channel in
+ * reconnect backoff would make a running broker look lost. Thread-safe.
  */
 public final class MaintenanceClient implements RecoveryPeers {
     private static final long STEP_TIMEOUT_MS = 3_000;
@@ -48,7 +48,9 @@ public final class MaintenanceClient implements RecoveryPeers {
     private final IntFunction<String> endpoints;
     private final CallChannels network;
 
-    /** @param endpoints maps a broker id to the host:port of its peer listener, or to an empty string if that is unknown */
+    /**
+     * @param endpoints maps a broker id to the host:port of its peer listener, or to an empty string if that is unknown
+     */
     public MaintenanceClient(
             BrokerIdentity identity,
             LocalRecovery local,

@@ -1,10 +1,10 @@
 package dev.balsa.broker.peer;
 
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.api.group.Peers;
-import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.api.Result;
 import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.internal.v1.GetPositionsRequest;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.peer;
 
-import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.peer.protocol.UnaryCalls;

@@ -1,17 +1,17 @@
 package dev.balsa.broker.peer;
 
 import com.google.protobuf.UnsafeByteOperations;
-import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.BrokerApi;
-import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.Relay;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.proto.internal.v1.RelayRequest;
 import dev.balsa.proto.internal.v1.RelayResponse;
 import dev.balsa.proto.internal.v1.RelayServiceGrpc;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.peer;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.partition.compaction.PrefixChunk;
 import dev.balsa.broker.cluster.replica.EntrySource;
+import dev.balsa.broker.partition.compaction.PrefixChunk;
 import dev.balsa.log.compaction.CompactedFrames;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
@@ -69,8 +69,11 @@ public final class RepairClient implements EntrySource {
         return entries;
     }
 
-    /** Implements {@link dev.balsa.broker.partition.compaction.PrefixSource}. Unlike {@link #read}, it does not block. */
-    public CompletableFuture<PrefixChunk> readCompacted(int brokerId, RaftGroupId group, long fromOffset, long toOffset) {
+    /**
+     * Implements {@link dev.balsa.broker.partition.compaction.PrefixSource}. Unlike {@link #read}, it does not block.
+     */
+    public CompletableFuture<PrefixChunk> readCompacted(
+            int brokerId, RaftGroupId group, long fromOffset, long toOffset) {
         ReadCompactedRequest request = ReadCompactedRequest.newBuilder()
                 .setClusterId(clusterId)
                 .setGroupId(group.value())

@@ -16,7 +16,9 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 
-/** Serves committed, checksum-verified entries and compacted batches to brokers that lack them or have corrupt copies. */
+/**
+ * Serves committed, checksum-verified entries and compacted batches to brokers that lack them or have corrupt copies.
+ */
 public final class RepairService extends RepairServiceGrpc.RepairServiceImplBase {
     private static final int MAX_BYTES = 1 << 20;
 

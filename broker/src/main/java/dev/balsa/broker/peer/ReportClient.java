@@ -5,8 +5,8 @@ import dev.balsa.broker.cluster.health.BrokerReport;
 import dev.balsa.broker.cluster.health.HealthPeers;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
-import dev.balsa.broker.peer.transport.PeerAddresses;
 import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.broker.peer.transport.PeerAddresses;
 import dev.balsa.proto.internal.v1.GetReportRequest;
 import dev.balsa.proto.internal.v1.PingRequest;
 import dev.balsa.proto.internal.v1.ReportServiceGrpc;
@@ -42,7 +42,8 @@ public final class ReportClient implements HealthPeers {
     /**
      * @param connected tests whether the Raft connections to a broker are established
      * @param clientChannels to the client services, for brokers whose release has no report service
-     * @param decoder converts the reports, which can list tens of thousands of replicas and would stall a network thread
+     * @param decoder converts the reports, which can list tens of thousands of replicas and would stall a network
+     *     thread
      */
     public ReportClient(
             BrokerIdentity identity,

@@ -48,7 +48,8 @@ public final class BrokerSecurity implements AutoCloseable {
     }
 
     /** @throws IOException if the PEM files are unusable */
-    public static BrokerSecurity start(SecuritySettings settings, UserDirectory users, Dependencies dependencies) throws IOException {
+    public static BrokerSecurity start(SecuritySettings settings, UserDirectory users, Dependencies dependencies)
+            throws IOException {
         SecuritySettings.Tls files = settings.tls();
         if (files == null) {
             return none();

@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Supplies the TLS contexts of a node, which follow changes to its PEM files. Thread-safe.
  *
- * <p>The contexts for gRPC and HTTP clients accept any certificate. Every listener must pass {@link #certificates} to the
- * {@link Authenticator}, and must not derive an identity from the TLS session itself.
+ * <p>The contexts for gRPC and HTTP clients accept any certificate. Every listener must pass {@link #certificates} to
+ * the {@link Authenticator}, and must not derive an identity from the TLS session itself.
  */
 public final class BrokerTls {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerTls.class);
@@ -57,7 +57,10 @@ public final class BrokerTls {
         return new CurrentSslContext(() -> contexts.get().grpcListener());
     }
 
-    /** For the Kafka listener. Fails the handshake if a certificate is invalid, or is missing and no other method is enabled. */
+    /**
+     * For the Kafka listener. Fails the handshake if a certificate is invalid, or is missing and no other method is
+     * enabled.
+     */
     public SslContext kafkaListenerContext() {
         return new CurrentSslContext(() -> contexts.get().kafkaListener());
     }

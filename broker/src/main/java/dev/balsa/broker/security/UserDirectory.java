@@ -1,7 +1,7 @@
 package dev.balsa.broker.security;
 
-import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.security.access.Principal;
 import org.jspecify.annotations.Nullable;
 
 /** The users in the metadata log, and the audit log of their logins. Thread-safe. */

@@ -1,42 +1,42 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.security.access.AuditLog;
+import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.admin.ActivityApi;
 import dev.balsa.broker.api.admin.AdminApi;
-import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.admin.BrokerStats;
-import dev.balsa.broker.api.produce.CheckedProducerIds;
-import dev.balsa.broker.api.group.ClassicGroupApi;
-import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.admin.ClusterApi;
-import dev.balsa.broker.api.routing.ControllerRouter;
-import dev.balsa.broker.api.fetch.FetchApi;
-import dev.balsa.broker.api.group.GroupApi;
-import dev.balsa.broker.api.group.GroupRouter;
-import dev.balsa.broker.api.routing.InternalTopic;
-import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.api.admin.MaintenanceApi;
 import dev.balsa.broker.api.admin.MembershipApi;
 import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.api.admin.MetadataPropagation;
+import dev.balsa.broker.api.admin.SecurityApi;
+import dev.balsa.broker.api.fetch.FetchApi;
+import dev.balsa.broker.api.group.ClassicGroupApi;
+import dev.balsa.broker.api.group.GroupApi;
+import dev.balsa.broker.api.group.GroupRouter;
 import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.api.group.PartitionPositions;
-import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProducerIdBlocks;
-import dev.balsa.broker.api.access.Quotas;
-import dev.balsa.broker.api.RequestObserver;
-import dev.balsa.broker.api.admin.SecurityApi;
+import dev.balsa.broker.api.produce.WriteValidation;
+import dev.balsa.broker.api.routing.ControllerRouter;
+import dev.balsa.broker.api.routing.InternalTopic;
+import dev.balsa.broker.api.routing.KnownLeaders;
+import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.api.routing.TopicAutoCreator;
 import dev.balsa.broker.api.routing.TopicVisibility;
-import dev.balsa.broker.api.produce.WriteValidation;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.MetadataPublisher;
+import dev.balsa.broker.metadata.TransactionRegistrar;
 import dev.balsa.broker.peer.PeerClient;
 import dev.balsa.broker.peer.RelayClient;
-import dev.balsa.broker.metadata.TransactionRegistrar;
+import dev.balsa.broker.security.access.AuditLog;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
 import java.util.Optional;
@@ -129,7 +129,8 @@ record ApplicationLayer(
                 new MembershipApi(controller, control.health, threads.control(), threads.calls(), access),
                 new ActivityApi(replication.elections, metadata, stats, access),
                 context.faults().api(brokerId, access),
-                new SecurityApi(controller, propagation, access, context.dependencies().ids(), threads.calls()),
+                new SecurityApi(
+                        controller, propagation, access, context.dependencies().ids(), threads.calls()),
                 access,
                 new RelayClient(context.identity().clusterId(), control.relayChannels),
                 new MaintenanceApi(controller, control.recovery, leaders, access));

@@ -1,16 +1,16 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestObserver;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.http.metrics.RequestMetrics;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
-import dev.balsa.broker.http.metrics.RequestMetrics;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
-import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;
@@ -107,14 +107,17 @@ public final class Broker implements AutoCloseable {
                 clientEndpoint(),
                 peerEndpoint());
     }
+
     /** The advertised address of the client listener, with the bound port. */
     public Endpoint clientEndpoint() {
         return listeners.clientEndpoint();
     }
+
     /** The advertised address of the peer listener, with the bound port. */
     public Endpoint peerEndpoint() {
         return listeners.peerEndpoint();
     }
+
     /** Whether the broker is registered and has applied the metadata log up to its registration. */
     public boolean isReady() {
         return control.session.isReady();
@@ -216,6 +219,7 @@ public final class Broker implements AutoCloseable {
             }
         }
     }
+
     /** Resigns leaderships, drains client requests and closes all components. Blocking, thread-safe and idempotent. */
     @Override
     public synchronized void close() {
@@ -225,6 +229,7 @@ public final class Broker implements AutoCloseable {
             LOG.info("broker {} has stopped", context.brokerId());
         }
     }
+
     /** Drops all connections before closing, so that peers and clients observe a crash. For tests. */
     synchronized void abort() {
         if (!closed) {

@@ -55,6 +55,7 @@ record BrokerContext(
     List<Integer> initialControllerIds() {
         return storage.controllers().stream().map(ControllerVoter::brokerId).toList();
     }
+
     /** Opens a separate set of connections to the other brokers. */
     BrokerChannels openChannels(String name, IntFunction<String> endpoints, IntUnaryOperator reconnects) {
         return resources.add(name, new EndpointChannels(endpoints, reconnects, network.calls()));

@@ -5,8 +5,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
-import dev.balsa.broker.security.access.AuditLog;
 import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.security.access.AuditLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,7 +28,9 @@ public final class BrokerLogging {
 
     private BrokerLogging() {}
 
-    /** Routes {@code java.util.logging} output of libraries and the Raft core to SLF4J. Call once, at process startup. */
+    /**
+     * Routes {@code java.util.logging} output of libraries and the Raft core to SLF4J. Call once, at process startup.
+     */
     public static void install() {
         LogManager.getLogManager().reset();
         SLF4JBridgeHandler.removeHandlersForRootLogger();

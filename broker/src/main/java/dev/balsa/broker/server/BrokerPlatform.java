@@ -1,7 +1,7 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.replication.store.StateStore;
+import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.io.FileIo;

@@ -30,7 +30,8 @@ public final class BrokerServer {
     /**
      * Starts a broker and blocks until it stops. SIGTERM and SIGINT trigger a graceful shutdown.
      *
-     * @return the exit code, {@link #STOPPED} or {@link #FAILED}; a disk failure halts the JVM with {@link #DISK_FAILED}
+     * @return the exit code, {@link #STOPPED} or {@link #FAILED}; a disk failure halts the JVM with
+     *     {@link #DISK_FAILED}
      * @throws ConfigException if the configuration is invalid; nothing was started
      * @throws IOException if the data directory or a listener cannot be used
      */
@@ -80,8 +81,9 @@ public final class BrokerServer {
     }
 
     /**
-     * A restarted peer may have a new IP address, and no DNS record while it is down. By default the JVM would remember the old address for 30 s and
-     * the missing record for 10 s. The JVM reads these properties once, at its first lookup.
+     * A restarted peer may have a new IP address, and no DNS record while it is down. By default the JVM would remember
+     * the old address for 30 s and the missing record for 10 s. The JVM reads these properties once, at its first
+     * lookup.
      */
     private static void limitDnsCaching() {
         if (Security.getProperty("networkaddress.cache.ttl") == null
@@ -92,8 +94,8 @@ public final class BrokerServer {
     }
 
     /**
-     * Closes nothing: closing flushes to the failed disk, which may hang, and a timeout would end the process in the middle of RocksDB's native
-     * shutdown. Peers and clients see a crash and fail over at once.
+     * Closes nothing: closing flushes to the failed disk, which may hang, and a timeout would end the process in the
+     * middle of RocksDB's native shutdown. Peers and clients see a crash and fail over at once.
      */
     private static void haltAfterDiskFailure(String failure) {
         LOG.error(

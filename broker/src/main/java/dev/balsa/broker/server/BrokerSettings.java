@@ -3,7 +3,6 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.cluster.session.SessionSettings;
-import dev.balsa.broker.partition.compaction.CleanerSettings;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
@@ -16,11 +15,12 @@ import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.compaction.CleanerSettings;
 import dev.balsa.broker.partition.retention.TopicPolicies;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionSettings;
-import dev.balsa.broker.security.SecuritySettings;
 import dev.balsa.broker.replication.time.ClusterClock;
+import dev.balsa.broker.security.SecuritySettings;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.LogStoreSettings;
@@ -465,8 +465,7 @@ public final class BrokerSettings {
                         config.get(BrokerKeys.JOURNAL_FILE_BYTES),
                         config.get(BrokerKeys.JOURNAL_FILES),
                         // Ignores the local segment.bytes: all replicas must roll at the same size until a committed
-                        // entry
-                        // changes it.
+                        // entry changes it.
                         new SegmentSettings(SegmentSettings.DEFAULT.segmentBytes(), SEGMENT_INDEX_INTERVAL_BYTES))
                 .withPreallocatedJournal(config.get(BrokerKeys.JOURNAL_PREALLOCATE));
     }

@@ -74,7 +74,9 @@ record BrokerStorage(
         dependencies.platform().runDetached("balsa-open-state", opening);
         LogDirectories logs;
         try {
-            logs = opened.add("log store", dependencies.platform().logs(dependencies.files(), directories.paths(), settings.store()));
+            logs = opened.add(
+                    "log store",
+                    dependencies.platform().logs(dependencies.files(), directories.paths(), settings.store()));
         } catch (IOException | RuntimeException e) {
             awaitAndClose(opening);
             throw e;

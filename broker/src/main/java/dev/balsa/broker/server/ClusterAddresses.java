@@ -12,8 +12,8 @@ import java.util.TreeMap;
 
 /**
  * Resolves peer addresses. In increasing precedence: the stored initial controllers, broker registrations, the
- * configuration, and the address at which a probe reached the broker. Nodes that have left the cluster are omitted, even if the
- * configuration still names them. Thread-safe.
+ * configuration, and the address at which a probe reached the broker. Nodes that have left the cluster are omitted,
+ * even if the configuration still names them. Thread-safe.
  */
 final class ClusterAddresses implements PeerAddresses {
     private final List<ControllerVoter> controllers;

@@ -7,6 +7,7 @@ import dev.balsa.broker.cluster.health.BrokerInspector;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
+import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.cluster.session.BrokerSession;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureLevel;
@@ -23,7 +24,6 @@ import dev.balsa.broker.peer.RepairService;
 import dev.balsa.broker.peer.ReportClient;
 import dev.balsa.broker.peer.ReportService;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
-import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.BindableService;
@@ -171,6 +171,7 @@ final class ControlPlane {
                 new ReportService(identity, inspector),
                 new RecoveryService(identity.clusterId(), detector.startId(), localRecovery));
     }
+
     /**
      * Requires two witnesses: a broker that only this one or only the controller cannot reach may still serve
      * clients.

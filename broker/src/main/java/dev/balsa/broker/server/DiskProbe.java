@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether a fatal error came from the disk. The first component to touch a failed disk need not be the journal or the state database,
- * which record such failures themselves.
+ * Checks whether a fatal error came from the disk. The first component to touch a failed disk need not be the journal
+ * or the state database, which record such failures themselves.
  */
 final class DiskProbe {
     private DiskProbe() {}

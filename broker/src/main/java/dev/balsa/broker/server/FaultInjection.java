@@ -1,7 +1,7 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.admin.FaultApi;
 import dev.balsa.broker.fault.ActiveFaults;
 import dev.balsa.broker.fault.FaultyFiles;

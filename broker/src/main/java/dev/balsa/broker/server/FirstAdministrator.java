@@ -1,11 +1,11 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.security.access.Names;
-import dev.balsa.broker.security.access.ScramCredential;
-import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.security.access.Names;
+import dev.balsa.broker.security.access.ScramCredential;
+import dev.balsa.broker.security.access.ScramUser;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

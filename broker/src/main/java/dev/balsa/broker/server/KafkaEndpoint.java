@@ -1,7 +1,7 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.http.listener.ListenerDependencies;
+import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;

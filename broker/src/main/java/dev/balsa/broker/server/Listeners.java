@@ -10,8 +10,8 @@ import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.peer.PositionService;
 import dev.balsa.broker.peer.RelayService;
-import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.peer.protocol.CallOrigin;
+import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import io.grpc.Server;
@@ -68,6 +68,7 @@ final class Listeners {
         connections.evictSlowClients();
         readiness.publish(ready);
     }
+
     /** Drops all connections without draining them. */
     void abort() {
         kafka.close();

@@ -322,7 +322,8 @@ public final class Node implements AutoCloseable {
             }
         } else if (detector.mayStart()) {
             waitingFor = "";
-            current.startBroker(this, new FatalErrors(reason -> brokerFailed(current, reason), dependencies.platform()));
+            current.startBroker(
+                    this, new FatalErrors(reason -> brokerFailed(current, reason), dependencies.platform()));
             LOG.info(
                     "started in {} ms",
                     TimeUnit.NANOSECONDS.toMillis(dependencies.clock().nanos() - createdNanos));
@@ -331,11 +332,15 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    /** Stopping is the expected end of a running broker's decommission, but an error for a broker that is started afterwards. */
+    /**
+     * Stopping is the expected end of a running broker's decommission, but an error for a broker that is started
+     * afterwards.
+     */
     private void leave(boolean wasRunning) throws ConfigException {
         decommissioned = true;
         try {
-            DecommissionMarker.write(dependencies.files(), settings.dataDirectories().getFirst());
+            DecommissionMarker.write(
+                    dependencies.files(), settings.dataDirectories().getFirst());
         } catch (IOException e) {
             LOG.warn("Failed to write {}; the peers will still reject this data directory", DecommissionMarker.FILE, e);
         }

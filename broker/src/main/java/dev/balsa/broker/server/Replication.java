@@ -1,9 +1,6 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.bootstrap.Prober;
-import dev.balsa.broker.replication.leadership.ElectionHistory;
-import dev.balsa.broker.replication.leadership.LeadershipTable;
-import dev.balsa.broker.replication.reassignment.MoveThrottle;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -12,6 +9,9 @@ import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.peer.transport.PeerAdmission;
 import dev.balsa.broker.peer.transport.PeerIdentity;
 import dev.balsa.broker.peer.transport.TransportSettings;
+import dev.balsa.broker.replication.leadership.ElectionHistory;
+import dev.balsa.broker.replication.leadership.LeadershipTable;
+import dev.balsa.broker.replication.reassignment.MoveThrottle;
 import dev.balsa.log.journal.JournalFormat;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.HostDependencies;

@@ -1,20 +1,16 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.cluster.health.BrokerReport;
-import dev.balsa.broker.replication.leadership.Leadership;
-import dev.balsa.broker.replication.leadership.LeadershipTable;
-import dev.balsa.broker.replication.reassignment.ControllerVoters;
-import dev.balsa.broker.replication.reassignment.ReassignmentReporter;
-import dev.balsa.broker.replication.ControllerLink;
+import dev.balsa.broker.cluster.replica.LifecycleDependencies;
+import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
-import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.ControllerSettings;
-import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.controller.MetadataDependencies;
+import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.group.host.CoordinatorDependencies;
@@ -31,10 +27,14 @@ import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
-import dev.balsa.broker.cluster.replica.LifecycleDependencies;
-import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
+import dev.balsa.broker.replication.ControllerLink;
+import dev.balsa.broker.replication.leadership.Leadership;
+import dev.balsa.broker.replication.leadership.LeadershipTable;
+import dev.balsa.broker.replication.reassignment.ControllerVoters;
+import dev.balsa.broker.replication.reassignment.ReassignmentReporter;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.broker.replication.time.MajorityClock;
@@ -108,6 +108,7 @@ final class StateMachines {
         lifecycle.startExisting(storage.loaded());
         controller = startController(replication.host, controllerSettings);
     }
+
     /** Reports completed reassignments and retries pending replica changes. Control thread only. */
     void tick(ControllerLink link, boolean metadataCaughtUp) {
         reassignments.report(link);
@@ -115,6 +116,7 @@ final class StateMachines {
         caughtUp = metadataCaughtUp;
         lifecycle.retry();
     }
+
     /** The voters of the metadata group, as last reported by the local replica. */
     List<ReplicaId> controllerVoters() {
         return controllerVoters;
@@ -246,6 +248,7 @@ final class StateMachines {
     private void onControllerStatus(RaftStatus status) {
         controllerVoters = status.configuration().voters();
         ReplicaId leader = status.leader();
-        leaderships.observe(RaftGroupId.METADATA, status.term(), leader == null ? Leadership.UNKNOWN : leader.brokerId());
+        leaderships.observe(
+                RaftGroupId.METADATA, status.term(), leader == null ? Leadership.UNKNOWN : leader.brokerId());
     }
 }

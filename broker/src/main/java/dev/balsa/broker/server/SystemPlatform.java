@@ -1,9 +1,9 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.peer.transport.EventLoops;
-import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.replication.store.RocksStateStore;
 import dev.balsa.broker.replication.store.StateStore;
+import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.io.FileIo;

@@ -1,13 +1,13 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.produce.ProducerIds;
 import dev.balsa.broker.api.routing.Intermediaries;
 import dev.balsa.broker.api.routing.InternalTopic;
+import dev.balsa.broker.api.routing.TopicVisibility;
 import dev.balsa.broker.api.transaction.MarkerRouter;
 import dev.balsa.broker.api.transaction.OrphanedTransactions;
 import dev.balsa.broker.api.transaction.ParticipantRegistrar;
-import dev.balsa.broker.api.produce.ProducerIds;
-import dev.balsa.broker.api.routing.TopicVisibility;
 import dev.balsa.broker.api.transaction.TransactionApi;
 import dev.balsa.broker.api.transaction.TransactionRouter;
 import dev.balsa.broker.api.transaction.UnfinishedTransactions;

@@ -1,19 +1,18 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.api.fetch.FetchApi;
-import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.api.produce.ProducerIds;
-import dev.balsa.broker.api.fetch.FetchedRecords;
-import dev.balsa.broker.api.produce.ProduceApi;
-import dev.balsa.broker.api.produce.WriteValidation;
-import dev.balsa.broker.api.routing.LeaderLookup;
-import dev.balsa.broker.api.memory.ClientMemory;
-import dev.balsa.broker.api.routing.TopicAutoCreation;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.api.fetch.FetchApi;
+import dev.balsa.broker.api.fetch.FetchedRecords;
+import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.produce.ProduceApi;
+import dev.balsa.broker.api.produce.ProducerIds;
+import dev.balsa.broker.api.produce.WriteValidation;
+import dev.balsa.broker.api.routing.LeaderLookup;
+import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

@@ -67,7 +67,8 @@ class LineageStoreTest {
         DirectoryLineage remembered = start(disk).own();
         for (int i = 0; i < 70; i++) {
             assertEquals(
-                    new LineageRelation.Continues(), LineageRelation.of(remembered, start(disk).own()));
+                    new LineageRelation.Continues(),
+                    LineageRelation.of(remembered, start(disk).own()));
         }
     }
 
@@ -95,6 +96,8 @@ class LineageStoreTest {
         try (FileHandle file = disk.open(DATA.resolve(LineageFile.NAME))) {
             file.write(ByteBuffer.allocate(8), slot + 20L);
         }
-        assertEquals(new LineageRelation.Continues(), LineageRelation.of(remembered, start(disk).own()));
+        assertEquals(
+                new LineageRelation.Continues(),
+                LineageRelation.of(remembered, start(disk).own()));
     }
 }

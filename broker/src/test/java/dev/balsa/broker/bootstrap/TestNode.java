@@ -52,7 +52,9 @@ final class TestNode implements RollbackDetector.Host {
         this.cluster = cluster;
         this.id = id;
         this.host = host;
-        cluster.groups.stream().flatMap(List::stream).forEach(node -> listed.put(node, Endpoint.parse("live" + node + ":1")));
+        cluster.groups.stream()
+                .flatMap(List::stream)
+                .forEach(node -> listed.put(node, Endpoint.parse("live" + node + ":1")));
         disk.createDirectories(DATA);
         LineageFile file = new LineageFile(disk, DATA);
         file.read();

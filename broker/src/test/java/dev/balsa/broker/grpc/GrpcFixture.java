@@ -1,16 +1,16 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.RequestObserver;
+import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
-import dev.balsa.broker.api.fetch.FetchApi;
-import dev.balsa.broker.api.routing.LeaderLookup;
-import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProducerIds;
-import dev.balsa.broker.api.RequestObserver;
-import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.api.produce.WriteValidation;
+import dev.balsa.broker.api.routing.LeaderLookup;
+import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.metadata.PartitionId;
@@ -34,7 +34,10 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Broker 1 with one replica, its services, and other brokers as in-process servers; everything runs in the test's thread. */
+/**
+ * Broker 1 with one replica, its services, and other brokers as in-process servers; everything runs in the test's
+ * thread.
+ */
 final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     static final String CLUSTER = "test-cluster";
     static final TopicPartition TARGET =

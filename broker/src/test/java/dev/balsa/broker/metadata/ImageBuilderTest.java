@@ -46,7 +46,8 @@ class ImageBuilderTest {
         assertEquals(2, topic.partitions().size());
         assertSame(topic, image.topic(TOPIC));
         assertEquals(
-                1, requireNonNull(image.partition(new RaftGroupId(2))).partition().partition());
+                1,
+                requireNonNull(image.partition(new RaftGroupId(2))).partition().partition());
         assertEquals(requireNonNull(image.partition(new RaftGroupId(2))), image.partition("logs", 1));
         assertNull(image.partition("logs", 2));
         assertNull(image.partition("logs", -1));

@@ -1,5 +1,13 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
+import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
+import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
+import dev.balsa.broker.metadata.MetadataRecord.ReassignmentStarted;
+import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
+import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
+import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
+import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AclPermission;
@@ -10,14 +18,6 @@ import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.security.access.SecurityEntry;
-import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
-import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
-import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
-import dev.balsa.broker.metadata.MetadataRecord.ReassignmentStarted;
-import dev.balsa.broker.metadata.MetadataRecord.ReplicasChanged;
-import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
-import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
@@ -146,7 +146,8 @@ public final class RandomMetadataRecords {
             for (int r = random.nextInt(3); r >= 0; r--) {
                 replicas.add(new ReplicaId(r, new UUID(r, 0)));
             }
-            records.add(new PartitionCreated(topicId, new PartitionImage(first + i, new RaftGroupId(group++), replicas)));
+            records.add(
+                    new PartitionCreated(topicId, new PartitionImage(first + i, new RaftGroupId(group++), replicas)));
         }
     }
 

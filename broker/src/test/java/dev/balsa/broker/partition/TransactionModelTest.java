@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.produce.Acks;
@@ -14,7 +15,6 @@ import dev.balsa.broker.partition.producerstate.MarkerPayload;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.FakeRegistrar;
 import dev.balsa.broker.testing.ReplicaFixture;
-import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;

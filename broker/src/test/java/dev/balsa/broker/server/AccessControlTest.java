@@ -423,7 +423,9 @@ class AccessControlTest {
         assertFalse(events.contains(AuthorizedCluster.password("")));
     }
 
-    /** All ways of moving records run at once, each with a principal of its own, beside one principal without a quota. */
+    /**
+     * All ways of moving records run at once, each with a principal of its own, beside one principal without a quota.
+     */
     @Test
     void principalsAreHeldToTheirQuotasAndOthersAreNot() throws Exception {
         for (int i = 0; i < 16; i++) {

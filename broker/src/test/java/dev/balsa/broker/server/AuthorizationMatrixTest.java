@@ -49,8 +49,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Sends every call that the client listener serves to every broker, so that it is served once directly and twice forwarded: without
- * credentials, without any ACL, with every right but a needed one, and with only the needed rights.
+ * Sends every call that the client listener serves to every broker, so that it is served once directly and twice
+ * forwarded: without credentials, without any ACL, with every right but a needed one, and with only the needed rights.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AuthorizationMatrixTest {

@@ -49,7 +49,9 @@ class BrokerStartTest {
 
     private static void startAndStop(Map<String, String> options) throws Exception {
         try (Node node = Node.start(
-                BrokerSettings.of(new ConfigReader().overrides(options).read()), BrokerDependencies.system(), _ -> {})) {
+                BrokerSettings.of(new ConfigReader().overrides(options).read()),
+                BrokerDependencies.system(),
+                _ -> {})) {
             Awaitility.await()
                     .atMost(Duration.ofSeconds(30))
                     .until(() -> node.broker() != null || node.failure() != null);

@@ -155,7 +155,8 @@ final class LocalBrokers implements AutoCloseable {
         InstantSource wallClock = () -> Instant.now().plus(clockErrors.getOrDefault(id, Duration.ZERO));
         Node node = Node.start(
                 BrokerSettings.of(new ConfigReader().overrides(options).read()),
-                new BrokerDependencies(system.clock(), wallClock, system.seeds(), files, system.ids(), system.platform()),
+                new BrokerDependencies(
+                        system.clock(), wallClock, system.seeds(), files, system.ids(), system.platform()),
                 reason -> fatal.add("broker " + id + ": " + reason));
         running.put(id, node);
         return node;

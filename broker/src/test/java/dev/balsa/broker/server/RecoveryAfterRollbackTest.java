@@ -80,8 +80,11 @@ class RecoveryAfterRollbackTest extends RecoveryFixture {
         start(4);
         BrokerCalls.awaitReady(brokers);
         admin.reassignPartition(GROUPS, List.of(4));
-        eventually(() ->
-                admin.describeTopic(GROUPS.topic()).partitions().getFirst().replicas().equals(List.of(4)));
+        eventually(() -> admin.describeTopic(GROUPS.topic())
+                .partitions()
+                .getFirst()
+                .replicas()
+                .equals(List.of(4)));
         awaitHealthy();
         kill(1);
         put(2, "key", "lost");

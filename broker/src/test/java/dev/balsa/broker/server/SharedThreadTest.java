@@ -136,7 +136,10 @@ class SharedThreadTest {
         HostDependencies dependencies =
                 new HostDependencies(store, new NoPeers(), clock, _ -> new Random(1), Runnable::run, Assertions::fail);
         return new SystemPlatform()
-                .host(HostSettings.DEFAULT.withLoops(loops), dependencies, new NettyNetwork(network, BrokerSecurity.none()));
+                .host(
+                        HostSettings.DEFAULT.withLoops(loops),
+                        dependencies,
+                        new NettyNetwork(network, BrokerSecurity.none()));
     }
 
     private static final class NoPeers implements PeerTransport {

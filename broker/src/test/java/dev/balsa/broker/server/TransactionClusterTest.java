@@ -204,7 +204,9 @@ class TransactionClusterTest {
                 });
     }
 
-    /** The request that processes the input record before offset {@code sequence}, for the group named like the topic. */
+    /**
+     * The request that processes the input record before offset {@code sequence}, for the group named like the topic.
+     */
     private static WriteTransactionRequest.Builder process(
             String id, long sequence, String value, TopicPartition[] partitions) {
         WriteTransactionRequest.Builder request = WriteTransactionRequest.newBuilder()

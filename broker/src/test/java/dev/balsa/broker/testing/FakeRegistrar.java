@@ -3,10 +3,10 @@ package dev.balsa.broker.testing;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.partition.PartitionReplica;
-import dev.balsa.broker.partition.produce.Registration;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.produce.Registration;
 import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,7 +17,8 @@ import java.util.concurrent.CompletableFuture;
 /** A transaction coordinator that accepts every registration, at once unless the test takes over the responses. */
 public final class FakeRegistrar implements TransactionRegistrar {
     /** One registration. */
-    public record Call(TransactionIdentity transaction, List<RaftGroupId> participants, CompletableFuture<Long> response) {
+    public record Call(
+            TransactionIdentity transaction, List<RaftGroupId> participants, CompletableFuture<Long> response) {
         public void accept() {
             response.complete(numberOf(transaction.producerEpoch()));
         }

@@ -1,9 +1,9 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.security.access.AuditLog;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.security.access.AuditLog;
 import java.time.Instant;
 import java.time.InstantSource;
 

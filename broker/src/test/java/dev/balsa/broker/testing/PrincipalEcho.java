@@ -1,9 +1,9 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.Relay;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.security.access.Principal;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 

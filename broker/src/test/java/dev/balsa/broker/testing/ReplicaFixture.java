@@ -1,6 +1,7 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.metadata.TimestampType;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
@@ -15,7 +16,6 @@ import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.Registration;
 import dev.balsa.broker.partition.produce.WritePipeline;
-import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
-import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.security.access.Principal;
 
 /** A request without a deadline, which the test can cancel. */
 public final class TestContext implements RequestContext {

@@ -30,7 +30,10 @@ public record CheckResult(
         VOID
     }
 
-    /** Returns the number of acknowledged records lost in rollbacks without a witness, provided that every such loss was reported. */
+    /**
+     * Returns the number of acknowledged records lost in rollbacks without a witness, provided that every such loss was
+     * reported.
+     */
     public long reportedLosses() {
         return verdicts.stream()
                 .filter(verdict -> verdict.anomaly() == Anomaly.UNREPORTED_LOSS)

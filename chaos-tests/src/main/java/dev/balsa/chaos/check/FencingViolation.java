@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Detects a transaction that committed although a newer init of its transactional id had succeeded before the commit was
- * requested. An init is newer if it was invoked after the producer's own init completed.
+ * Detects a transaction that committed although a newer init of its transactional id had succeeded before the commit
+ * was requested. An init is newer if it was invoked after the producer's own init completed.
  */
 final class FencingViolation implements Checker {
     private final HistoryIndex historyIndex;

@@ -16,8 +16,9 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects a last stable offset that stays before a committed record for longer than the transaction timeout plus 5 s. Time
- * counts only while the cluster is healthy: from the {@code healed} phase, or from the recovery limit after a fault.
+ * Detects a last stable offset that stays before a committed record for longer than the transaction timeout plus 5 s.
+ * Time counts only while the cluster is healthy: from the {@code healed} phase, or from the recovery limit after a
+ * fault.
  */
 final class HangingTransaction implements Checker {
     private static final long GRACE_MS = 5_000;

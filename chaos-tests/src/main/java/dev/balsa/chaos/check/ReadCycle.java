@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Detects transactions that read each other's records in a cycle (Adya's G1c with write-read edges only). Cycles through
- * write-write edges are allowed, because concurrent transactions interleave their records.
+ * Detects transactions that read each other's records in a cycle (Adya's G1c with write-read edges only). Cycles
+ * through write-write edges are allowed, because concurrent transactions interleave their records.
  */
 final class ReadCycle implements Checker {
     private final HistoryIndex historyIndex;

@@ -127,7 +127,10 @@ final class TornTransaction implements Checker {
                 "no transaction committed before a final read with read_committed or a stable fetch of offsets");
     }
 
-    /** Whether the transaction committed and the record was appended before the final read. Other requests may take effect late. */
+    /**
+     * Whether the transaction committed and the record was appended before the final read. Other requests may take
+     * effect late.
+     */
     private boolean precedesFinalRead(Transaction transaction, int record) {
         Records records = historyIndex.records();
         long finalReadLine = historyIndex.finalReadLine();

@@ -5,7 +5,9 @@ import dev.balsa.chaos.history.Request;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The recorded operations and outcome of one transaction. A line number of 0 means that the history has no such line. */
+/**
+ * The recorded operations and outcome of one transaction. A line number of 0 means that the history has no such line.
+ */
 final class Transaction {
     private final HistoryEvent.Began began;
     private final long beginLine;
@@ -104,7 +106,9 @@ final class Transaction {
         return earliest(commitOkLine, seenLine > commitRequestLine ? seenLine : 0);
     }
 
-    /** Whether a commit succeeded, or had an unknown outcome and a committed read returned a part of the transaction. */
+    /**
+     * Whether a commit succeeded, or had an unknown outcome and a committed read returned a part of the transaction.
+     */
     boolean isCommitted() {
         return commitRequestLine > 0 && abortedLine() == 0 && committedLine() > 0;
     }

@@ -6,7 +6,10 @@ import java.util.HashSet;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** Detects an acknowledged record that was lost in a rollback without a witness, although no health check reported a divergence. */
+/**
+ * Detects an acknowledged record that was lost in a rollback without a witness, although no health check reported a
+ * divergence.
+ */
 final class UnreportedLoss implements Checker {
     private final HistoryIndex historyIndex;
     private final Set<Long> reportedRollbacks = new HashSet<>();

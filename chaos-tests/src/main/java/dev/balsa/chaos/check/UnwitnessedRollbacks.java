@@ -17,11 +17,14 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * The periods of {@code restore-without-witness} faults, in which the cluster has two conflicting histories and may lose either. This
- * is the only case in which an acknowledged record may be lost.
+ * The periods of {@code restore-without-witness} faults, in which the cluster has two conflicting histories and may
+ * lose either. This is the only case in which an acknowledged record may be lost.
  */
 final class UnwitnessedRollbacks {
-    /** Properties of the stored records and the processes. Unlike those of client sessions, they must also hold after a rollback. */
+    /**
+     * Properties of the stored records and the processes. Unlike those of client sessions, they must also hold after a
+     * rollback.
+     */
     static final Set<Anomaly> CHECKED_AFTERWARDS = Set.of(
             Anomaly.LOST_WRITE,
             Anomaly.UNSEEN,

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A class data sharing (CDS) archive for the JVMs that tests start from their own class path, which otherwise spend much
- * of their CPU time on loading the same classes. It is built on first use, in the directory that the system property
- * {@value #DIRECTORY} names. Without that property there is no archive. Thread-safe.
+ * A class data sharing (CDS) archive for the JVMs that tests start from their own class path, which otherwise spend
+ * much of their CPU time on loading the same classes. It is built on first use, in the directory that the system
+ * property {@value #DIRECTORY} names. Without that property there is no archive. Thread-safe.
  */
 public final class ClassArchive {
     private static final String DIRECTORY = "balsa.test.archive.dir";

@@ -25,7 +25,10 @@ import java.util.stream.Stream;
  * killed on {@link #close} or JVM exit. If a run is killed, the next run in the same directory cleans up.
  */
 public final class ProcessCluster implements AutoCloseable {
-    /** The broker option for tests and benchmarks that aim faults at leaders, or attribute every leader change to a fault. */
+    /**
+     * The broker option for tests and benchmarks that aim faults at leaders, or attribute every leader change to a
+     * fault.
+     */
     public static final String NO_LEADER_BALANCING = "auto.leader.rebalance.enable=false";
 
     private static final int KAFKA_PORT_OFFSET = 300;
@@ -53,8 +56,9 @@ public final class ProcessCluster implements AutoCloseable {
      * Prepares a new cluster without starting it.
      *
      * @param home holds the cluster directory and profile; a cluster left by an earlier run is stopped and deleted
-     * @param configs broker options, each as {@code key=value}. As in production, and unlike under plain {@code balsa up},
-     *     topics are not created automatically by default: a late write must not bring back a lost or deleted topic.
+     * @param configs broker options, each as {@code key=value}. As in production, and unlike under plain
+     *     {@code balsa up}, topics are not created automatically by default: a late write must not bring back a lost or
+     *     deleted topic.
      */
     public static ProcessCluster in(Path home, int brokers, List<String> configs) throws IOException {
         Files.createDirectories(home);

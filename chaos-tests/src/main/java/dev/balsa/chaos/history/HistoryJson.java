@@ -18,7 +18,10 @@ import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Converts headers and events to and from the JSON lines of docs/reference/history-format.md. Unknown fields are ignored. Thread-safe. */
+/**
+ * Converts headers and events to and from the JSON lines of docs/reference/history-format.md. Unknown fields are
+ * ignored. Thread-safe.
+ */
 final class HistoryJson {
     private static final String FORMAT = "balsa-history";
     private static final String ADVICE = "docs/reference/history-format.md describes every line";

@@ -9,6 +9,8 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.FIELD)
 @interface IfAbsent {
-    /** The default value as lenient JSON. A default of {@code -1} or {@code null} means "unknown" and is never written. */
+    /**
+     * The default value as lenient JSON. A default of {@code -1} or {@code null} means "unknown" and is never written.
+     */
     String value();
 }

@@ -21,8 +21,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the rules of the history format to Gson's record binding: required fields, {@linkplain IfAbsent defaults}, and integers that
- * are not negative. Gson alone would bind a missing field as zero or null. Violations throw {@link InvalidField}.
+ * Adds the rules of the history format to Gson's record binding: required fields, {@linkplain IfAbsent defaults}, and
+ * integers that are not negative. Gson alone would bind a missing field as zero or null. Violations throw
+ * {@link InvalidField}.
  */
 final class RecordValidation implements TypeAdapterFactory {
     /** A line is valid JSON, but a field is missing or out of range. */

@@ -21,6 +21,9 @@ public @interface BalsaCluster {
     /** The number of brokers, from 1 to 9. */
     int brokers() default 3;
 
-    /** Broker options, each as {@code key=value}. Fault injection is always enabled, and topic auto-creation and leader balancing are off by default. */
+    /**
+     * Broker options, each as {@code key=value}. Fault injection is always enabled, and topic auto-creation and leader
+     * balancing are off by default.
+     */
     String[] configs() default {};
 }

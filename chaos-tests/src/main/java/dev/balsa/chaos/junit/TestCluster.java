@@ -65,7 +65,10 @@ public final class TestCluster implements AutoCloseable {
         return processes.bootstrap();
     }
 
-    /** Returns the brokers' Kafka listeners as {@code host:port,...}, for the {@code bootstrap.servers} of a Kafka client. */
+    /**
+     * Returns the brokers' Kafka listeners as {@code host:port,...}, for the {@code bootstrap.servers} of a Kafka
+     * client.
+     */
     public String kafkaBootstrap() {
         return processes.kafkaBootstrap();
     }

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Polls cluster health in the background and records each verdict, together with the state of the processes and of each replica as its
- * own broker lists it. Thread-safe.
+ * Polls cluster health in the background and records each verdict, together with the state of the processes and of each
+ * replica as its own broker lists it. Thread-safe.
  */
 final class HealthMonitor implements AutoCloseable {
     private static final int REPLICAS = 3;
@@ -108,7 +108,9 @@ final class HealthMonitor implements AutoCloseable {
         }
     }
 
-    /** Describes the partitions of which fewer than three replicas have, after a check, what was committed before it. */
+    /**
+     * Describes the partitions of which fewer than three replicas have, after a check, what was committed before it.
+     */
     private static List<String> atRisk(List<ReplicaDescription> before, List<ReplicaDescription> after) {
         List<String> atRisk = new ArrayList<>();
         before.stream()

@@ -91,7 +91,9 @@ public final class Nemesis implements AutoCloseable {
         return kinds;
     }
 
-    /** Whether a fault needs brokers with network namespaces, volumes and control groups, as opposed to plain processes. */
+    /**
+     * Whether a fault needs brokers with network namespaces, volumes and control groups, as opposed to plain processes.
+     */
     public static boolean needsRoot(FaultKind kind) {
         return !UNPRIVILEGED.contains(kind) && !OperatorScript.KINDS.contains(kind);
     }

@@ -189,8 +189,8 @@ public sealed interface Fault {
     /**
      * A crash and restart while the cluster is first created, whatever the planned time.
      *
-     * @param step in the simulator, the number of the disk operation that the crash interrupts, from 1; for a real process, the time after
-     *     its data directory appears, in units of 10 ms
+     * @param step in the simulator, the number of the disk operation that the crash interrupts, from 1; for a real
+     *     process, the time after its data directory appears, in units of 10 ms
      */
     record BootstrapCrash(int step) implements Fault {
         @Override

@@ -104,7 +104,9 @@ public enum FaultKind {
                 || this == RESTORE_WITHOUT_WITNESS;
     }
 
-    /** Whether the plan is suspended before this fault until {@code cluster health} succeeds, as an operator would wait. */
+    /**
+     * Whether the plan is suspended before this fault until {@code cluster health} succeeds, as an operator would wait.
+     */
     public boolean awaitsHealth() {
         return corruptsDisk() && OperatorScript.KINDS.contains(this);
     }

@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Generates plans in which crashes during bootstrap and operator faults are added to a background of ordinary faults. */
+/**
+ * Generates plans in which crashes during bootstrap and operator faults are added to a background of ordinary faults.
+ */
 public final class OperatorPlan {
     /** An upper bound on the disk operations of a simulated node between its first start and serving clients. */
     public static final int BOOTSTRAP_STEPS = 150;

@@ -21,7 +21,10 @@ public final class OperatorScript {
             FaultKind.UNREACHABLE_VOTERS,
             FaultKind.WRONG_ADVERTISED_ADDRESS);
 
-    /** Time for the followers of a healthy cluster to receive what is committed, and for peers to record a journal position. */
+    /**
+     * Time for the followers of a healthy cluster to receive what is committed, and for peers to record a journal
+     * position.
+     */
     private static final long CATCH_UP_MS = 1_500;
 
     /** Time for restarted brokers to stop waiting for absent peers, elect leaders and accept writes. */

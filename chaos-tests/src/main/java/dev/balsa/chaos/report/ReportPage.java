@@ -22,7 +22,10 @@ import java.util.StringJoiner;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Renders a run as one self-contained HTML page from the templates in {@code src/main/jte}, and formats values for them. */
+/**
+ * Renders a run as one self-contained HTML page from the templates in {@code src/main/jte}, and formats values for
+ * them.
+ */
 public final class ReportPage {
     private static final int MAX_OUTAGES = 40;
 

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 
-/** Positions the shapes of the timeline, in SVG units: a time axis, labelled fault bars, and one row of traffic per partition. */
+/**
+ * Positions the shapes of the timeline, in SVG units: a time axis, labelled fault bars, and one row of traffic per
+ * partition.
+ */
 public final class TimelineLayout {
     /** An SVG element; {@code style} is its CSS class. */
     public sealed interface Shape {}

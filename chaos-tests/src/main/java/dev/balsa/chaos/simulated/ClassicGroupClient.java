@@ -31,7 +31,8 @@ import java.util.stream.Collectors;
 
 /**
  * A member of a classic group. That protocol has no gRPC service, so the member calls the application layer of a broker
- * directly, with delays and lost responses of its own. Until {@link #settle}, it restarts and asks for rebalances at random.
+ * directly, with delays and lost responses of its own. Until {@link #settle}, it restarts and asks for rebalances at
+ * random.
  */
 final class ClassicGroupClient {
     private static final String GROUP = "classic";

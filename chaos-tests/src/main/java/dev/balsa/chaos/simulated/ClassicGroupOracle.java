@@ -7,8 +7,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks what the members of a classic group observe: a generation has one leader, one set of members and one assignment,
- * and a commit fails once a later generation has begun.
+ * Checks what the members of a classic group observe: a generation has one leader, one set of members and one
+ * assignment, and a commit fails once a later generation has begun.
  */
 final class ClassicGroupOracle {
     private record Generation(String leader, Set<String> members) {}

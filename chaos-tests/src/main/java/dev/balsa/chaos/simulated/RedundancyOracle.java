@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Determines which Raft groups would survive the loss of any one broker, from the Raft cores themselves and not from any report. */
+/**
+ * Determines which Raft groups would survive the loss of any one broker, from the Raft cores themselves and not from
+ * any report.
+ */
 final class RedundancyOracle {
     private static final Comparator<RaftStatus> BY_LOG =
             Comparator.comparingInt(RaftStatus::lastTerm).thenComparingLong(RaftStatus::lastIndex);
@@ -31,7 +34,10 @@ final class RedundancyOracle {
                         .forEach(replica -> commitIndexes.merge(partition, replica.commitIndex(), Math::max)));
     }
 
-    /** Describes each group without redundancy. Empty if a process stopped meanwhile, because the check may have preceded that. */
+    /**
+     * Describes each group without redundancy. Empty if a process stopped meanwhile, because the check may have
+     * preceded that.
+     */
     List<String> atRisk() {
         if (disruptions() != disruptions) {
             return List.of();

@@ -22,7 +22,9 @@ record RetentionOptions(
     /** Carries the version into the brokers' metadata. It has no effect, since the workload writes no tombstones. */
     private static final String VERSION_OPTION = "delete.retention.ms";
 
-    /** Draws options that use only these features, and that mostly alternate between deleting records and keeping them. */
+    /**
+     * Draws options that use only these features, and that mostly alternate between deleting records and keeping them.
+     */
     static RetentionOptions draw(int version, Set<Feature> features, Randomness random) {
         boolean changes = features.contains(Feature.OPTION_CHANGES);
         boolean isStrict = random.chance(!changes ? 0.5 : version % 2 == 0 ? 0.8 : 0.1);

@@ -9,7 +9,8 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * Checks that an acknowledged record of one partition disappears only if the topic's options and the true time allow it.
+ * Checks that an acknowledged record of one partition disappears only if the topic's options and the true time allow
+ * it.
  *
  * <p>Options apply from their request until a later change is acknowledged. What they allowed to delete by then may
  * still be deleted afterwards. A change without an acknowledgement counts once any broker's metadata has it.

@@ -15,7 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The operator's client. It polls cluster health on each broker in turn, records every verdict, and runs recoveries. */
+/**
+ * The operator's client. It polls cluster health on each broker in turn, records every verdict, and runs recoveries.
+ */
 final class SimulatedAdmin extends RawClient {
     private static final long REQUEST_TIMEOUT_MS = 5_000;
     private static final long WAIT_TIMEOUT_MS = 60_000;

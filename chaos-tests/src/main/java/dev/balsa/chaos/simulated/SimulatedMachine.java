@@ -4,12 +4,12 @@ import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.replication.store.MemoryStateStore;
+import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.server.Broker;
 import dev.balsa.broker.server.BrokerDependencies;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.server.Node;
-import dev.balsa.broker.replication.store.MemoryStateStore;
-import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.chaos.plan.Misconfiguration;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.crash.CrashFs;
@@ -97,7 +97,12 @@ final class SimulatedMachine {
     }
 
     private SimulatedMachine(
-            SimulatedWorld world, SimulatedNetwork network, int id, int firstHost, int brokers, ExitListener exitListener) {
+            SimulatedWorld world,
+            SimulatedNetwork network,
+            int id,
+            int firstHost,
+            int brokers,
+            ExitListener exitListener) {
         this.firstHost = firstHost;
         this.brokers = brokers;
         this.world = world;
@@ -157,7 +162,9 @@ final class SimulatedMachine {
         return broker == null ? MetadataImage.EMPTY : broker.image();
     }
 
-    /** Calls the application layer in the broker's process, as a front end would. Does nothing if there is no broker. */
+    /**
+     * Calls the application layer in the broker's process, as a front end would. Does nothing if there is no broker.
+     */
     void serve(long delayUs, Consumer<BrokerApi> call) {
         if (process != null) {
             process.in(delayUs, () -> {
@@ -432,7 +439,10 @@ final class SimulatedMachine {
         network.onPowerRestored(host());
     }
 
-    /** Kills the starting process, or cuts its power, at this disk operation from now. Runs {@code then} when the process has ended. */
+    /**
+     * Kills the starting process, or cuts its power, at this disk operation from now. Runs {@code then} when the
+     * process has ended.
+     */
     void crashAt(int operation, Runnable then) {
         SimulatedProcess self = process;
         afterCrash = then;

@@ -34,7 +34,9 @@ final class SimulatedMembership {
         return churn.isSettled();
     }
 
-    /** Whether every machine is a broker again, hosts only its assigned replicas, and leads only where it is preferred. */
+    /**
+     * Whether every machine is a broker again, hosts only its assigned replicas, and leads only where it is preferred.
+     */
     boolean isTidy() {
         return machines.stream().allMatch(SimulatedMembership::isTidy);
     }

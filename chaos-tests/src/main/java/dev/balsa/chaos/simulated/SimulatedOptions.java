@@ -33,7 +33,8 @@ public record SimulatedOptions(
     public static final SimulatedOptions DEFAULT =
             new SimulatedOptions(0, 25_000, 0, LoadKind.RAW, false, false, null, null);
 
-    public static final SimulatedOptions SWARM = new SimulatedOptions(0, 15_000, 0, LoadKind.RAW, false, true, null, null);
+    public static final SimulatedOptions SWARM =
+            new SimulatedOptions(0, 15_000, 0, LoadKind.RAW, false, true, null, null);
 
     /** The plan is shorter, because its clock stops during most operator faults. */
     public static final SimulatedOptions OPERATOR_FAULTS =

@@ -1,9 +1,9 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.server.BrokerNetwork;
 import dev.balsa.broker.server.BrokerPlatform;
-import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
@@ -48,7 +48,11 @@ final class SimulatedPlatform implements BrokerPlatform {
     private @Nullable LogDirectories logs;
 
     SimulatedPlatform(
-            SimulatedWorld world, SimulatedNetwork network, SimulatedProcess process, StateStores state, Randomness random) {
+            SimulatedWorld world,
+            SimulatedNetwork network,
+            SimulatedProcess process,
+            StateStores state,
+            Randomness random) {
         this.world = world;
         this.network = network;
         this.process = process;

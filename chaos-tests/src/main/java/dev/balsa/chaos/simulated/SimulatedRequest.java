@@ -1,9 +1,9 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
-import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.security.access.Principal;
 
 /** The context of a request that a simulated client passes directly to the application layer. */
 final class SimulatedRequest implements RequestContext {

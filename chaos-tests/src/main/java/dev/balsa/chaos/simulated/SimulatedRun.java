@@ -1,7 +1,7 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.HistoryChecker;
 import dev.balsa.chaos.history.HistoryEvent;
@@ -56,7 +56,9 @@ public final class SimulatedRun {
     private static final long SETUP_MS = 30_000;
     private static final long QUIET_MS = 1_000;
     private static final long HEALED_MS = 4_000;
-    /** Lets the slow clients write to every partition and reach their minimum, even if the faults let nothing succeed. */
+    /**
+     * Lets the slow clients write to every partition and reach their minimum, even if the faults let nothing succeed.
+     */
     private static final long IDLE_HEALED_MS = 12_000;
     /** The call timeout plus time for the response to arrive. */
     private static final long LAST_CALLS_MS = RawClient.MAX_TIMEOUT_MS + 1_000;

@@ -18,8 +18,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /**
- * Counts the messages of a large idle cluster of simulated brokers, three of which are controllers. Computation takes no
- * simulated time, so the results show what the protocols cost and not whether a machine keeps up.
+ * Counts the messages of a large idle cluster of simulated brokers, three of which are controllers. Computation takes
+ * no simulated time, so the results show what the protocols cost and not whether a machine keeps up.
  */
 public final class SimulatedScale {
     private static final int CONTROLLERS = 3;

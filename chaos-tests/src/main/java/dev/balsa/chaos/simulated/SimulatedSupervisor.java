@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Stops and starts simulated brokers for faults that may overlap: a broker runs again when the last fault releases it. */
+/**
+ * Stops and starts simulated brokers for faults that may overlap: a broker runs again when the last fault releases it.
+ */
 final class SimulatedSupervisor {
     private static final int MAX_RESTART_DELAY_MS = 400;
 

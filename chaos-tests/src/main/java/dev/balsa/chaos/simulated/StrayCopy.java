@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 
 /**
  * A test of a backup. A copy of a broker's disk, however far it lags, starts on another machine out of the cluster's
- * reach and is recovered by force, either alone or with empty brokers, with which it must become healthy and serve. Then
- * it restarts and can reach the live cluster, which must keep its data and serve while the copy runs.
+ * reach and is recovered by force, either alone or with empty brokers, with which it must become healthy and serve.
+ * Then it restarts and can reach the live cluster, which must keep its data and serve while the copy runs.
  */
 final class StrayCopy {
     private static final long TIMEOUT_MS = 60_000;

@@ -18,8 +18,9 @@ import io.grpc.MethodDescriptor;
 import java.util.function.ToLongFunction;
 
 /**
- * Creates a user, then repeatedly adds an ACL, sets a quota and removes both, listing them after each step. Each is checked as a
- * linearizable register, which detects a lost grant and a resurrected one. The principals are unused, so other clients are unaffected.
+ * Creates a user, then repeatedly adds an ACL, sets a quota and removes both, listing them after each step. Each is
+ * checked as a linearizable register, which detects a lost grant and a resurrected one. The principals are unused, so
+ * other clients are unaffected.
  */
 public final class AccessChurn extends TopicClient {
     /** Register value of an ACL or quota that does not exist. */
@@ -101,7 +102,9 @@ public final class AccessChurn extends TopicClient {
                 () -> isQuotaKnown = true);
     }
 
-    /** @param isKnown whether a write has succeeded; until then, an absent entry may be either removed or never written */
+    /**
+     * @param isKnown whether a write has succeeded; until then, an absent entry may be either removed or never written
+     */
     private <Q, S> void read(
             String register, boolean isKnown, MethodDescriptor<Q, S> method, Q request, ToLongFunction<S> value) {
         if (!isKnown) {

@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 
-/** Runs each transaction as one WriteTransaction call, which must commit at most once despite retries and duplicates. */
+/**
+ * Runs each transaction as one WriteTransaction call, which must commit at most once despite retries and duplicates.
+ */
 final class AtomicWriter extends RawClient {
     private static final double MISMATCH_CHANCE = 0.1;
     /** No transaction commits this offset. */

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The workload for compacted topics. It has two topics of one partition each: one removes tombstones at once, so that every
- * absence of a replica is longer than {@code delete.retention.ms}, and the other must keep them.
+ * The workload for compacted topics. It has two topics of one partition each: one removes tombstones at once, so that
+ * every absence of a replica is longer than {@code delete.retention.ms}, and the other must keep them.
  */
 public final class CompactionLoad {
     /** Broker options that make passes frequent and split them. */

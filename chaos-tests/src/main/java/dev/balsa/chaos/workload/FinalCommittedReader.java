@@ -7,8 +7,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * The final read of the transactional workload. It reads each partition with read_committed up to its high watermark, and then the
- * stable offsets of each group, so it waits for all open transactions to time out.
+ * The final read of the transactional workload. It reads each partition with read_committed up to its high watermark,
+ * and then the stable offsets of each group, so it waits for all open transactions to time out.
  */
 public final class FinalCommittedReader extends RawClient {
     private static final long UNKNOWN = -1;

@@ -15,8 +15,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The final read of a compacted topic. It makes each replica the leader in turn and checks every key, until the replica holds
- * one record per key and no tombstone. So it also shows that both time limits hold on an idle partition.
+ * The final read of a compacted topic. It makes each replica the leader in turn and checks every key, until the replica
+ * holds one record per key and no tombstone. So it also shows that both time limits hold on an idle partition.
  */
 public final class FinalKeyReader extends KeyReader {
     private static final long BACKOFF_MS = 500;

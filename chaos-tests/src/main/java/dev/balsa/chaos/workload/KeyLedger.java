@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Every write to one compacted partition and its outcome, against which reads of the partition are checked. Thread-safe. */
+/**
+ * Every write to one compacted partition and its outcome, against which reads of the partition are checked.
+ * Thread-safe.
+ */
 final class KeyLedger {
     static final long TOMBSTONE = -1;
 
@@ -59,7 +62,10 @@ final class KeyLedger {
         batch.forEach(write -> write.isRejected = true);
     }
 
-    /** Describes the tombstones sent since a time that a response omits, although no later record can have superseded them. */
+    /**
+     * Describes the tombstones sent since a time that a response omits, although no later record can have superseded
+     * them.
+     */
     synchronized List<String> missingTombstones(List<Read> response, long fromOffset, long nextOffset, long sinceMs) {
         recentTombstones.removeIf(tombstone -> tombstone.invokedMs < sinceMs);
         return recentTombstones.stream()

@@ -27,8 +27,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a compacted topic, then sets and deletes its keys. It draws them from a moving window, so that old keys keep their
- * final state and a lost tombstone is never covered up by a later write.
+ * Creates a compacted topic, then sets and deletes its keys. It draws them from a moving window, so that old keys keep
+ * their final state and a lost tombstone is never covered up by a later write.
  */
 final class KeyWriter extends RawClient {
     private static final int WINDOW_KEYS = 12;

@@ -60,7 +60,10 @@ public enum LoadKind {
         return ids;
     }
 
-    /** Returns the default workloads: all that need no Kafka listener, keep the partitions busy, and leave brokers, controllers and other topics as they are. */
+    /**
+     * Returns the default workloads: all that need no Kafka listener, keep the partitions busy, and leave brokers,
+     * controllers and other topics as they are.
+     */
     public static Set<LoadKind> all() {
         return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION));
     }

@@ -16,8 +16,9 @@ import io.grpc.MethodDescriptor;
 import java.util.List;
 
 /**
- * Drains brokers, replaces controllers, changes the replication factor, and starts and cancels throttled rebalances. It keeps at least three
- * controllers and three replicas, which the checked guarantees need. Brokers must have the ids 1 to n.
+ * Drains brokers, replaces controllers, changes the replication factor, and starts and cancels throttled rebalances. It
+ * keeps at least three controllers and three replicas, which the checked guarantees need. Brokers must have the ids 1
+ * to n.
  */
 public final class MembershipChurn extends TopicClient {
 

@@ -222,9 +222,9 @@ public final class RawMember extends RawClient {
     }
 
     /**
-     * Makes the next heartbeat a join, half of the time with a new member id. With the same id, earlier in-flight requests
-     * must be fenced by their epoch, and the commit sequence continues, since the coordinator may not have seen the
-     * member leave.
+     * Makes the next heartbeat a join, half of the time with a new member id. With the same id, earlier in-flight
+     * requests must be fenced by their epoch, and the commit sequence continues, since the coordinator may not have
+     * seen the member leave.
      */
     private void rejoin() {
         release(List.copyOf(positions.keySet()), true);

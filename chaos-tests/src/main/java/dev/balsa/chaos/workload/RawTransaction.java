@@ -81,7 +81,10 @@ final class RawTransaction {
                 });
     }
 
-    /** Starts a write that races with the abort or arrives during a later transaction. The transaction must not commit afterwards. */
+    /**
+     * Starts a write that races with the abort or arrives during a later transaction. The transaction must not commit
+     * afterwards.
+     */
     void writeLate() {
         List<PendingOperation> operations = new ArrayList<>();
         ProduceRequest request = produceRequest(

@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transactional producer that runs one transaction per turn. Besides committing and aborting, it outlasts the timeout, continues as
- * a zombie after it was fenced, takes over the ids of other producers, and abandons transactions.
+ * A transactional producer that runs one transaction per turn. Besides committing and aborting, it outlasts the
+ * timeout, continues as a zombie after it was fenced, takes over the ids of other producers, and abandons transactions.
  */
 final class RawTransactor extends RawClient {
     private static final double ABANDON_CHANCE = 0.005;

@@ -12,8 +12,8 @@ import dev.balsa.proto.v1.ProduceServiceGrpc;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An idempotent producer that creates a retry storm: it resends each batch, to all brokers or to one at a time, until it
- * is acknowledged, so duplicates arrive both concurrently and much later. The batch must appear in the log once.
+ * An idempotent producer that creates a retry storm: it resends each batch, to all brokers or to one at a time, until
+ * it is acknowledged, so duplicates arrive both concurrently and much later. The batch must appear in the log once.
  * Sequences are per partition, so it writes to only one. Abandoning a batch bumps the epoch, so that delayed copies
  * cannot be appended after later batches.
  */

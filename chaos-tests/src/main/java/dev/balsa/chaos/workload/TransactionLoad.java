@@ -6,8 +6,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The producers of the transactional workload. Each has a transactional id, and commits offsets to a group of the same name. It
- * commits the transaction's number as the offset, so that offsets increase and identify their transaction.
+ * The producers of the transactional workload. Each has a transactional id, and commits offsets to a group of the same
+ * name. It commits the transaction's number as the offset, so that offsets increase and identify their transaction.
  *
  * @param prefix the prefix of the transactional ids
  */

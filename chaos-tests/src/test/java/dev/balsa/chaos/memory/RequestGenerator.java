@@ -23,7 +23,8 @@ import java.util.zip.CRC32C;
 
 /**
  * Generates encoded requests from their descriptors. Most values are plausible for their field, so that requests get
- * past validation and act on each other's topics, groups and transactional ids; the rest are extreme, ill-typed or corrupt.
+ * past validation and act on each other's topics, groups and transactional ids; the rest are extreme, ill-typed or
+ * corrupt.
  */
 final class RequestGenerator {
     private static final int MAX_BYTES = 8 << 20;

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The whole-cluster simulator detects bugs in health reporting, rollback detection and transactions, and passes the same run without the bug. */
+/**
+ * The whole-cluster simulator detects bugs in health reporting, rollback detection and transactions, and passes the
+ * same run without the bug.
+ */
 @Tag("long")
 class SimulatedMutantsTest {
     private static final int MAX_SEEDS = 6;
@@ -80,7 +83,9 @@ class SimulatedMutantsTest {
         }
     }
 
-    /** Runs a seed with the features and faults that it draws, and returns the violated invariant, or an empty string. */
+    /**
+     * Runs a seed with the features and faults that it draws, and returns the violated invariant, or an empty string.
+     */
     public static final class SwarmProbe implements LongFunction<String> {
         public SwarmProbe() {}
 

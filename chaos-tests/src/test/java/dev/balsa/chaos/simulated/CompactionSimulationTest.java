@@ -15,7 +15,10 @@ class CompactionSimulationTest {
     void everyReplicaHoldsTheLatestValuesAndNoDeletedKey(int brokers, long seed) {
         SimulatedResult result = SimulatedRun.run(
                 seed,
-                SimulatedOptions.DEFAULT.withFaultsMs(15_000).withBrokers(brokers).withLoad(LoadKind.COMPACTION));
+                SimulatedOptions.DEFAULT
+                        .withFaultsMs(15_000)
+                        .withBrokers(brokers)
+                        .withLoad(LoadKind.COMPACTION));
 
         assertTrue(result.passed(), result::toString);
     }

@@ -11,8 +11,8 @@ class MembershipSimulationTest {
 
     @Test
     void losesNothingAndComesToRest() {
-        SimulatedResult result =
-                SimulatedRun.run(1, SimulatedOptions.DEFAULT.withFaultsMs(10_000).withMembership(true));
+        SimulatedResult result = SimulatedRun.run(
+                1, SimulatedOptions.DEFAULT.withFaultsMs(10_000).withMembership(true));
         assertTrue(result.passed(), result::toString);
     }
 }

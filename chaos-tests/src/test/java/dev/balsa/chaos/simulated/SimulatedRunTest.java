@@ -98,8 +98,8 @@ class SimulatedRunTest {
                 new PlannedFault(2, 500, 500, new Fault.PowerCut(), new Target.All()));
         Set<Anomaly> found = EnumSet.noneOf(Anomaly.class);
         for (long seed = 1; seed <= MAX_LYING_RUNS && !found.contains(Anomaly.LOST_WRITE); seed++) {
-            SimulatedResult result =
-                    SimulatedRun.run(seed, SimulatedOptions.DEFAULT.withBrokers(3).withPlan(new Plan(seed, 1_000, faults)));
+            SimulatedResult result = SimulatedRun.run(
+                    seed, SimulatedOptions.DEFAULT.withBrokers(3).withPlan(new Plan(seed, 1_000, faults)));
             System.out.println("seed " + seed + " with lying disks: "
                     + result.checkResult().found().size() + " anomalies");
             result.checkResult().found().forEach(verdict -> found.add(verdict.anomaly()));

@@ -46,7 +46,10 @@ public final class LogContents {
                 .toList();
     }
 
-    /** @throws AssertionError if an offset is missing, a record is not one of the load's, or the end is not reached in time */
+    /**
+     * @throws AssertionError if an offset is missing, a record is not one of the load's, or the end is not reached in
+     *     time
+     */
     public static LogContents read(String bootstrap, String topic, int partitions) {
         LogContents contents = new LogContents(partitions);
         List<TopicPartition> all = IntStream.range(0, partitions)

@@ -20,7 +20,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/** Copies a topic with a consumer group and transactions, using default options, so that both kinds of coordinator are in use. */
+/**
+ * Copies a topic with a consumer group and transactions, using default options, so that both kinds of coordinator are
+ * in use.
+ */
 public final class TransactionalCopy implements AutoCloseable {
 
     /** Back-to-back transactions would use all the CPU time of a small machine. */

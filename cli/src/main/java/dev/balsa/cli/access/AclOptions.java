@@ -10,7 +10,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
-/** The options that spell out the ACLs to add or remove: one for each combination of principal, resource and operation. */
+/**
+ * The options that spell out the ACLs to add or remove: one for each combination of principal, resource and operation.
+ */
 final class AclOptions {
     @Option(
             names = "--principal",

@@ -85,7 +85,10 @@ final class GroupView {
         return text.toString();
     }
 
-    /** Member ids are random, so a prefix is enough to distinguish them. In a classic group, the client id precedes the UUID. */
+    /**
+     * Member ids are random, so a prefix is enough to distinguish them. In a classic group, the client id precedes the
+     * UUID.
+     */
     private static String shortened(String memberId) {
         int start = Math.max(0, memberId.length() - UUID_CHARS);
         return memberId.substring(start, Math.min(memberId.length(), start + ID_CHARS));

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Tells when a process has exited. {@link ProcessHandle#isAlive} and {@link ProcessHandle#onExit} count a zombie as alive, and an init
- * process in a container may reap zombies late or never.
+ * Tells when a process has exited. {@link ProcessHandle#isAlive} and {@link ProcessHandle#onExit} count a zombie as
+ * alive, and an init process in a container may reap zombies late or never.
  */
 final class Processes {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);

@@ -1,7 +1,7 @@
 package dev.balsa.cli.log;
 
-import dev.balsa.broker.partition.producerstate.MarkerPayload;
 import dev.balsa.broker.metadata.TransactionMarker;
+import dev.balsa.broker.partition.producerstate.MarkerPayload;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;

@@ -9,7 +9,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
-/** The options that control waiting for the cluster to reach a goal. An interrupted command leaves the goal in force. */
+/**
+ * The options that control waiting for the cluster to reach a goal. An interrupted command leaves the goal in force.
+ */
 final class Waiting {
 
     static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);

@@ -15,8 +15,8 @@ final class InputTransaction implements AutoCloseable {
     private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(5);
 
     /**
-     * Ctrl-C signals a whole pipeline, so the input may end, incomplete, before this process has handled its own signal.
-     * The commit waits this long for it.
+     * Ctrl-C signals a whole pipeline, so the input may end, incomplete, before this process has handled its own
+     * signal. The commit waits this long for it.
      */
     private static final long SIGNAL_GRACE_MS = 250;
 

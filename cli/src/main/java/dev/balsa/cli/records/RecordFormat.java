@@ -12,8 +12,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A template for records, similar to kcat's: {@code %v} value, {@code %k} key, {@code %o} offset, {@code %p} partition, {@code %t}
- * topic, {@code %T} timestamp, {@code %%} a percent sign, {@code \n} and {@code \t}.
+ * A template for records, similar to kcat's: {@code %v} value, {@code %k} key, {@code %o} offset, {@code %p} partition,
+ * {@code %t} topic, {@code %T} timestamp, {@code %%} a percent sign, {@code \n} and {@code \t}.
  */
 final class RecordFormat {
     private static final byte[] EMPTY = {};

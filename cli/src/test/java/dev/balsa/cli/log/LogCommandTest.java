@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.partition.producerstate.MarkerPayload;
 import dev.balsa.broker.metadata.TransactionMarker;
+import dev.balsa.broker.partition.producerstate.MarkerPayload;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
@@ -90,7 +90,12 @@ class LogCommandTest {
         try (JournaledLogStore store = JournaledLogStore.open(io, directory, settings)) {
             ReplicaId self = new ReplicaId(4, new UUID(1, 2));
             GroupLog log = store.create(List.of(new GroupDescriptor(
-                            new RaftGroupId(7), "logs", new UUID(5, 5), 0, self, Configuration.ofVoters(List.of(self)))))
+                            new RaftGroupId(7),
+                            "logs",
+                            new UUID(5, 5),
+                            0,
+                            self,
+                            Configuration.ofVoters(List.of(self)))))
                     .getFirst();
             log.recovered();
             var writer = store.openWriter(durable);

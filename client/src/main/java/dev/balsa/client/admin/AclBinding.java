@@ -1,8 +1,8 @@
 package dev.balsa.client.admin;
 
 /**
- * Allows or denies one operation on the matching resources to a principal, as in Kafka. A request needs a matching ACL that allows it,
- * and none that denies it.
+ * Allows or denies one operation on the matching resources to a principal, as in Kafka. A request needs a matching ACL
+ * that allows it, and none that denies it.
  *
  * @param principal {@code User:NAME}, or {@code User:*} for all
  * @param host the client's IP address, or {@code *}
@@ -31,7 +31,10 @@ public record AclBinding(
         PREFIXED
     }
 
-    /** Allowing READ, WRITE, DELETE or ALTER also allows DESCRIBE, and allowing ALTER_CONFIGS also allows DESCRIBE_CONFIGS. */
+    /**
+     * Allowing READ, WRITE, DELETE or ALTER also allows DESCRIBE, and allowing ALTER_CONFIGS also allows
+     * DESCRIBE_CONFIGS.
+     */
     public enum Operation {
         ALL,
         READ,

@@ -255,7 +255,10 @@ public final class BalsaAdmin implements AutoCloseable {
         return listOffset(partition, spec, IsolationLevel.READ_UNCOMMITTED);
     }
 
-    /** Like {@link #listOffset(TopicPartition, OffsetSpec)}; with {@code READ_COMMITTED}, the partition ends at its last stable offset. */
+    /**
+     * Like {@link #listOffset(TopicPartition, OffsetSpec)}; with {@code READ_COMMITTED}, the partition ends at its last
+     * stable offset.
+     */
     public long listOffset(TopicPartition partition, OffsetSpec spec, IsolationLevel isolation) {
         ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
                 .setIsolationLevel(IsolationLevels.toProto(isolation))
@@ -295,7 +298,8 @@ public final class BalsaAdmin implements AutoCloseable {
     }
 
     /**
-     * Returns the leader, offsets and replica progress of each partition of a topic, ordered by partition. Needs no controller quorum.
+     * Returns the leader, offsets and replica progress of each partition of a topic, ordered by partition. Needs no
+     * controller quorum.
      *
      * @throws BalsaException with reason {@code UNKNOWN_TOPIC} if the topic does not exist
      */

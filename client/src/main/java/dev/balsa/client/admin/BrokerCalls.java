@@ -155,8 +155,9 @@ final class BrokerCalls implements AutoCloseable {
     }
 
     /**
-     * Probes all brokers at once and moves the best one to the front, so that a frozen broker does not cost the next call a request
-     * timeout. The best broker has the newest metadata among those that respond shortly after the first; ties keep their order.
+     * Probes all brokers at once and moves the best one to the front, so that a frozen broker does not cost the next
+     * call a request timeout. The best broker has the newest metadata among those that respond shortly after the first;
+     * ties keep their order.
      */
     void preferResponsiveBroker() {
         probed = true;

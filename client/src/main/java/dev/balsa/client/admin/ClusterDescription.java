@@ -8,7 +8,8 @@ import java.util.List;
  *
  * @param controller broker id of the active controller, -1 if there is none
  * @param leaderless partitions without a reachable leader that is in contact with a majority of the voters
- * @param underReplicated partitions with a replica that is not in sync; the metadata log is listed as {@code __metadata-0}
+ * @param underReplicated partitions with a replica that is not in sync; the metadata log is listed as
+ *     {@code __metadata-0}
  * @param problems empty if the cluster is healthy
  * @param warnings conditions that need attention, but affect neither availability nor durability
  */

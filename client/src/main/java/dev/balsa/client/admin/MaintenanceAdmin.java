@@ -45,7 +45,8 @@ public final class MaintenanceAdmin {
     /**
      * Takes the next step of a recovery, which may lose acknowledged records. Call it until the plan is complete.
      *
-     * @param lostBrokers must contain all {@link RecoveryPlan#unreachableBrokers}, or the call fails with {@code INVALID_REQUEST}
+     * @param lostBrokers must contain all {@link RecoveryPlan#unreachableBrokers}, or the call fails with
+     *     {@code INVALID_REQUEST}
      * @return the plan before this step
      */
     public RecoveryPlan advanceRecovery(Collection<Integer> lostBrokers) {

@@ -19,9 +19,10 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Grows, shrinks and balances a cluster. A change returns once the controller has recorded its goal; the cluster then works towards it, and {@link
- * #describe} shows the progress. Changes are idempotent and need feature level 4. One that would cost a quorum fails with the reason {@code
- * QUORUM_AT_RISK} and names the partitions. Calls block, retry and fail like those of {@link BalsaAdmin}. Thread-safe.
+ * Grows, shrinks and balances a cluster. A change returns once the controller has recorded its goal; the cluster then
+ * works towards it, and {@link #describe} shows the progress. Changes are idempotent and need feature level 4. One that
+ * would cost a quorum fails with the reason {@code QUORUM_AT_RISK} and names the partitions. Calls block, retry and
+ * fail like those of {@link BalsaAdmin}. Thread-safe.
  */
 public final class MembershipAdmin {
 
@@ -32,8 +33,8 @@ public final class MembershipAdmin {
     }
 
     /**
-     * Returns the partitions that would have no majority of in-sync voters if these brokers stopped now. The controller quorum is partition 0 of {@code
-     * __metadata}. Works without a controller and at every feature level.
+     * Returns the partitions that would have no majority of in-sync voters if these brokers stopped now. The controller
+     * quorum is partition 0 of {@code __metadata}. Works without a controller and at every feature level.
      */
     public List<TopicPartition> checkStop(Collection<Integer> brokerIds) {
         calls.preferResponsiveBroker();
@@ -74,7 +75,10 @@ public final class MembershipAdmin {
                 call(MembershipServiceGrpc.getUndrainBrokerMethod(), request).getStatus());
     }
 
-    /** Moves all replicas off a running or dead broker that is not a controller, then removes it. Its data directory can never rejoin. */
+    /**
+     * Moves all replicas off a running or dead broker that is not a controller, then removes it. Its data directory can
+     * never rejoin.
+     */
     public MembershipDescription decommission(int brokerId, MoveOptions options) {
         DecommissionBrokerRequest.Builder request =
                 DecommissionBrokerRequest.newBuilder().setBrokerId(brokerId).setValidateOnly(options.dryRun());
@@ -99,7 +103,10 @@ public final class MembershipAdmin {
                 call(MembershipServiceGrpc.getRemoveControllerMethod(), request).getStatus());
     }
 
-    /** Spreads replicas over racks, and evens out the replicas and preferred leaders per broker. Fails while a broker is down. */
+    /**
+     * Spreads replicas over racks, and evens out the replicas and preferred leaders per broker. Fails while a broker is
+     * down.
+     */
     public MembershipDescription rebalance(MoveOptions options) {
         RebalanceRequest.Builder request = RebalanceRequest.newBuilder().setValidateOnly(options.dryRun());
         options.throttleBytesPerSecond().ifPresent(request::setThrottleBytesPerSecond);
@@ -118,7 +125,10 @@ public final class MembershipAdmin {
                 .getStatus());
     }
 
-    /** Ends a rebalance and all changes of replication factors, and reverts the reassignments in progress. Decommissions continue. */
+    /**
+     * Ends a rebalance and all changes of replication factors, and reverts the reassignments in progress. Decommissions
+     * continue.
+     */
     public MembershipDescription cancelMoves() {
         CancelMovesRequest request = CancelMovesRequest.newBuilder().build();
         return description(

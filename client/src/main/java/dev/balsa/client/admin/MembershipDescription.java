@@ -30,7 +30,8 @@ public record MembershipDescription(
     /**
      * The reassignment of one partition. The preferred leader comes first in both lists.
      *
-     * @param percentCopied the share of the leader's Raft indexes that the slowest new replica has reached; -1 if unknown
+     * @param percentCopied the share of the leader's Raft indexes that the slowest new replica has reached; -1 if
+     *     unknown
      */
     public record Move(
             TopicPartition partition, List<Integer> from, List<Integer> to, boolean started, int percentCopied) {}

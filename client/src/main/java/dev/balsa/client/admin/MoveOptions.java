@@ -5,8 +5,8 @@ import java.util.OptionalLong;
 /**
  * Options of an operation that moves replicas.
  *
- * @param throttleBytesPerSecond the rate at which each broker copies existing records, for all moves in the cluster until they are complete: at least
- *     1024, 0 for no limit, or empty to keep the current throttle
+ * @param throttleBytesPerSecond the rate at which each broker copies existing records, for all moves in the cluster
+ *     until they are complete: at least 1024, 0 for no limit, or empty to keep the current throttle
  * @param dryRun return the planned moves and change nothing
  */
 public record MoveOptions(OptionalLong throttleBytesPerSecond, boolean dryRun) {

@@ -42,8 +42,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Consumes records, either as a member of a consumer group or from manually assigned partitions. Returns only replicated
- * records, in order within each partition. See {@link ConsumerConfig}.
+ * Consumes records, either as a member of a consumer group or from manually assigned partitions. Returns only
+ * replicated records, in order within each partition. See {@link ConsumerConfig}.
  *
  * <p>Not thread-safe: concurrent calls throw {@link ConcurrentModificationException}, except for {@link #wakeup} and
  * {@link #metrics}. Calls without a timeout use {@code default.api.timeout.ms}.

@@ -61,7 +61,10 @@ public interface Consumer<K, V> extends Closeable {
      */
     void subscribe(SubscriptionPattern pattern, ConsumerRebalanceListener listener);
 
-    /** Returns the subscribed topics: the names, the matches of a {@link Pattern} as of the last poll, or the assigned topics of a {@link SubscriptionPattern}. */
+    /**
+     * Returns the subscribed topics: the names, the matches of a {@link Pattern} as of the last poll, or the assigned
+     * topics of a {@link SubscriptionPattern}.
+     */
     Set<String> subscription();
 
     /**
@@ -75,14 +78,15 @@ public interface Consumer<K, V> extends Closeable {
     Set<TopicPartition> assignment();
 
     /**
-     * Clears the subscription or assignment and leaves the group, even as a static member. Waits for pending commits, but
-     * does not commit automatically.
+     * Clears the subscription or assignment and leaves the group, even as a static member. Waits for pending commits,
+     * but does not commit automatically.
      */
     void unsubscribe();
 
     /**
      * Returns up to {@code max.poll.records} records, waiting up to the timeout if none are buffered. Rebalance
-     * listeners and commit callbacks run first. With {@code read_committed}, returns early, possibly without records, if a position has passed aborted records.
+     * listeners and commit callbacks run first. With {@code read_committed}, returns early, possibly without records,
+     * if a position has passed aborted records.
      *
      * @throws WakeupException if {@link #wakeup} was called
      * @throws NoOffsetForPartitionException if there is no committed offset and {@code auto.offset.reset} is {@code
@@ -134,7 +138,8 @@ public interface Consumer<K, V> extends Closeable {
     Map<TopicPartition, @Nullable OffsetAndMetadata> committed(Set<TopicPartition> partitions);
 
     /**
-     * Returns the committed offsets, with null for partitions that have none. Reflects all acknowledged commits, and waits while a transaction has an offset pending.
+     * Returns the committed offsets, with null for partitions that have none. Reflects all acknowledged commits, and
+     * waits while a transaction has an offset pending.
      *
      * @throws InvalidGroupIdException if {@code group.id} is not set
      * @throws ClientTimeoutException on timeout
@@ -173,9 +178,9 @@ public interface Consumer<K, V> extends Closeable {
     long position(TopicPartition partition, Duration timeout);
 
     /**
-     * Returns an assigned partition's lag in records as of the last fetch response or {@code endOffsets} call. If there was
-     * none, returns empty and looks the end offset up during the next poll. For a whole
-     * group, see {@code balsa group lag}.
+     * Returns an assigned partition's lag in records as of the last fetch response or {@code endOffsets} call. If there
+     * was none, returns empty and looks the end offset up during the next poll. For a whole group, see
+     * {@code balsa group lag}.
      */
     OptionalLong currentLag(TopicPartition partition);
 
@@ -195,7 +200,8 @@ public interface Consumer<K, V> extends Closeable {
     List<PartitionInfo> partitionsFor(String topic);
 
     /**
-     * Asks a broker for a topic's partitions. Returns an empty list if the topic does not exist, and does not create it.
+     * Asks a broker for a topic's partitions. Returns an empty list if the topic does not exist, and does not create
+     * it.
      *
      * @throws ClientTimeoutException on timeout
      */

@@ -34,7 +34,10 @@ public final class ConsumerRecords<K, V> implements Iterable<ConsumerRecord<K, V
         return new ConsumerRecords<>(Map.of());
     }
 
-    /** Returns the offsets to commit once these records are processed (KIP-1094). With {@code read_committed} they also pass aborted records, so an empty result may have offsets. */
+    /**
+     * Returns the offsets to commit once these records are processed (KIP-1094). With {@code read_committed} they also
+     * pass aborted records, so an empty result may have offsets.
+     */
     public Map<TopicPartition, OffsetAndMetadata> nextOffsets() {
         return nextOffsets;
     }

@@ -62,8 +62,8 @@ final class MemberIdentity implements Committer.Identity {
     }
 
     /**
-     * A subscribed consumer keeps reporting a membership that it lost, so that the coordinator rejects its transactional
-     * offsets. Without a member id they would count as a manual commit, which an empty group accepts.
+     * A subscribed consumer keeps reporting a membership that it lost, so that the coordinator rejects its
+     * transactional offsets. Without a member id they would count as a manual commit, which an empty group accepts.
      */
     ConsumerGroupMetadata metadata(String group) {
         return new ConsumerGroupMetadata(

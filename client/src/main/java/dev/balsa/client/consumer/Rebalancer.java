@@ -51,7 +51,9 @@ final class Rebalancer {
     /** The partitions for which {@code onPartitionsAssigned} has yet to return normally; null if no call is due. */
     private @Nullable Set<TopicPartition> unannounced;
 
-    /** Waits for a commit: before the listener runs for the partitions, or, with none left, before the acknowledgement. */
+    /**
+     * Waits for a commit: before the listener runs for the partitions, or, with none left, before the acknowledgement.
+     */
     private record Revocation(
             List<AssignedPartition> partitions, @Nullable PendingCommit commit) {
         boolean isCommitted() {

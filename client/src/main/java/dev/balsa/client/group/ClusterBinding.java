@@ -6,8 +6,8 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds a client to the first cluster that responds, since its positions and transactions mean nothing in another one. Shared by the
- * application and heartbeat threads.
+ * Binds a client to the first cluster that responds, since its positions and transactions mean nothing in another one.
+ * Shared by the application and heartbeat threads.
  */
 public final class ClusterBinding {
     private volatile String id = "";

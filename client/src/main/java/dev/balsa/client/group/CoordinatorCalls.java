@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to a group or transaction coordinator, rediscovering it when it moves or stops responding. Confined to one thread,
- * which also receives the results.
+ * Sends requests to a group or transaction coordinator, rediscovering it when it moves or stops responding. Confined to
+ * one thread, which also receives the results.
  */
 public final class CoordinatorCalls {
     /** A response this overdue triggers rediscovery, since the coordinator may have stalled. */

@@ -7,7 +7,9 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/** Validates a certificate chain without its connection, and so without the host name check that gRPC always requests. */
+/**
+ * Validates a certificate chain without its connection, and so without the host name check that gRPC always requests.
+ */
 final class AnyHostTrust extends X509ExtendedTrustManager {
     private final X509TrustManager chains;
 

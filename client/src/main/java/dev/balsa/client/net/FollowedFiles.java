@@ -10,7 +10,9 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Supplies a value from files, which it checks for changes when asked, since clients have no timer thread. Thread-safe. */
+/**
+ * Supplies a value from files, which it checks for changes when asked, since clients have no timer thread. Thread-safe.
+ */
 final class FollowedFiles<T> implements Supplier<T> {
     private static final Logger LOG = LoggerFactory.getLogger(FollowedFiles.class);
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -222,7 +222,8 @@ public final class MetadataCache implements Cluster {
     /**
      * Waits until the topic has more than {@code partition} partitions.
      *
-     * @return the number of partitions, or 0 if the time ran out, the cache was closed or a new response has a {@link #creationError}
+     * @return the number of partitions, or 0 if the time ran out, the cache was closed or a new response has a
+     *     {@link #creationError}
      */
     public synchronized int awaitPartition(String topic, int partition, long timeoutMs) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);

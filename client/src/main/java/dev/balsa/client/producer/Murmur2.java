@@ -12,7 +12,9 @@ final class Murmur2 {
 
     private Murmur2() {}
 
-    /** The partition of a key: the hash without its sign bit (not its absolute value), modulo the number of partitions. */
+    /**
+     * The partition of a key: the hash without its sign bit (not its absolute value), modulo the number of partitions.
+     */
     static int partition(byte[] key, int partitionCount) {
         return (hash(key) & Integer.MAX_VALUE) % partitionCount;
     }

@@ -57,8 +57,10 @@ public interface Producer<K, V> extends Closeable {
      *
      * @throws SerializationException if the key or value cannot be serialized
      * @throws IllegalArgumentException if the partitioner returns an invalid partition
-     * @throws IllegalStateException after {@link #close}, or if the producer is transactional and no transaction is open
-     * @throws TransactionAbortableException if the open transaction has failed, for example because an earlier record has
+     * @throws IllegalStateException after {@link #close}, or if the producer is transactional and no transaction is
+     *     open
+     * @throws TransactionAbortableException if the open transaction has failed, for example because an earlier record
+     *     has
      * @throws BalsaException after a fatal error: the producer was fenced or the cluster id changed
      */
     Future<RecordMetadata> send(ProducerRecord<K, V> record, @Nullable Callback callback);
@@ -127,7 +129,10 @@ public interface Producer<K, V> extends Closeable {
      */
     Map<String, Double> metrics();
 
-    /** Waits for all sent records to complete, which {@code delivery.timeout.ms} bounds, then closes. Aborts an open transaction; see {@link #close(Duration)}. */
+    /**
+     * Waits for all sent records to complete, which {@code delivery.timeout.ms} bounds, then closes. Aborts an open
+     * transaction; see {@link #close(Duration)}.
+     */
     @Override
     void close();
 

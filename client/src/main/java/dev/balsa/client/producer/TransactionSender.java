@@ -218,8 +218,8 @@ final class TransactionSender {
     }
 
     /**
-     * Fails everything that is buffered or in flight. Requests that still arrive carry this transaction's epoch, so they
-     * are aborted with it or rejected.
+     * Fails everything that is buffered or in flight. Requests that still arrive carry this transaction's epoch, so
+     * they are aborted with it or rejected.
      */
     private void cancelWrites(@Nullable BalsaException cause) {
         flushing = false;

@@ -7,7 +7,8 @@ import java.util.zip.CRC32C;
 /**
  * A zero-copy view of a record batch; nothing is decompressed until {@link #records} is called.
  *
- * <p>Creating a view checks only the length and magic byte. A view is thread-safe as long as the underlying bytes are not modified.
+ * <p>Creating a view checks only the length and magic byte. A view is thread-safe as long as the underlying bytes are
+ * not modified.
  */
 public final class RecordBatch {
     /** Size of a batch without records. */

@@ -8,8 +8,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Visits the keys of a stored batch without creating objects, and copies a subset of its records, for log compaction. Holds
- * the decompressed records. Not thread-safe.
+ * Visits the keys of a stored batch without creating objects, and copies a subset of its records, for log compaction.
+ * Holds the decompressed records. Not thread-safe.
  */
 public final class RecordCursor {
     /** Selects records for {@link #retain}. */
@@ -98,8 +98,8 @@ public final class RecordCursor {
     }
 
     /**
-     * Returns a batch with the selected records, byte for byte. It keeps the offset range, producer fields and codec of the
-     * original, as in Kafka. Call it instead of {@link #next}.
+     * Returns a batch with the selected records, byte for byte. It keeps the offset range, producer fields and codec of
+     * the original, as in Kafka. Call it instead of {@link #next}.
      *
      * @param compressors supplies the compressor for a compressed batch
      * @return the original if all records are retained, or null if none is

@@ -64,8 +64,8 @@ public final class RecordReader implements AutoCloseable {
     }
 
     /**
-     * Returns the next record like {@link #next}, or skips it and returns null if it precedes {@code minOffset}. In a compacted
-     * batch, the offset of a record is not known before it is read.
+     * Returns the next record like {@link #next}, or skips it and returns null if it precedes {@code minOffset}. In a
+     * compacted batch, the offset of a record is not known before it is read.
      */
     public @Nullable BatchRecord nextFrom(long minOffset) throws InvalidBatchException {
         begin();

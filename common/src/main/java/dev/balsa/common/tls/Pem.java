@@ -125,7 +125,9 @@ public record Pem(String source, String text) {
         }
     }
 
-    /** The JDK reads only PKCS #8, which is the bare key after the algorithm identifier of the public key (RFC 5208). */
+    /**
+     * The JDK reads only PKCS #8, which is the bare key after the algorithm identifier of the public key (RFC 5208).
+     */
     private static PKCS8EncodedKeySpec toPkcs8(byte[] key, PublicKey publicKey) {
         byte[] info = publicKey.getEncoded();
         int algorithmAt = 2 + (info[1] < 0 ? info[1] & 0x7f : 0);

@@ -1,7 +1,7 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicImage;
@@ -67,7 +67,10 @@ public final class ConfigHandlers {
                         .withNote("Topics only, and no `APPEND` or `SUBTRACT`."));
     }
 
-    /** Reads the controller's metadata, so that a client sees its own changes, or this broker's if there is no controller. */
+    /**
+     * Reads the controller's metadata, so that a client sees its own changes, or this broker's if there is no
+     * controller.
+     */
     private static CompletableFuture<DescribeConfigsResponseData> describe(
             KafkaRequest request, DescribeConfigsRequestData body) {
         Futures.Start<DescribeConfigsResponseData> local = () -> Futures.all(body.resources().stream()

@@ -1,12 +1,12 @@
 package dev.balsa.kafka.admin;
 
-import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.ApiTable;
 import dev.balsa.kafka.protocol.BoundedReader;

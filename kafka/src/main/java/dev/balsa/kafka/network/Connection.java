@@ -63,7 +63,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         this.dependencies = dependencies;
         this.apis = apis;
         var shares = new ClientMemory.Shares();
-        context = new ConnectionContext(channel, dependencies, new MemoryAccount(dependencies.memory(), shares), this::close);
+        context = new ConnectionContext(
+                channel, dependencies, new MemoryAccount(dependencies.memory(), shares), this::close);
         login = context.login();
         frames = new FrameReader(() -> new MemoryAccount(dependencies.memory(), shares), login);
         maxFrameBytes =
@@ -91,7 +92,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         } else if (cause.getCause() instanceof NotSslRecordException) {
             close("it sent plaintext to a TLS port; set its security.protocol to SSL or SASL_SSL");
         } else {
-            close(dependencies.security()
+            close(dependencies
+                    .security()
                     .authenticator()
                     .onHandshakeError(context.listener(), context.clientHost(), cause)
                     .orElseGet(cause::toString));

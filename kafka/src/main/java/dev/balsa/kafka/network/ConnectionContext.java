@@ -1,9 +1,9 @@
 package dev.balsa.kafka.network;
 
-import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.access.Principal;
 import dev.balsa.kafka.protocol.KafkaConnection;
 import dev.balsa.kafka.security.ConnectionLogin;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -30,7 +30,8 @@ final class ConnectionContext implements KafkaConnection {
     private final Map<Class<?>, Object> states = new HashMap<>();
 
     /** @param closer closes the connection for a reason; called on the event loop */
-    ConnectionContext(Channel channel, ListenerDependencies dependencies, MemoryAccount memory, Consumer<String> closer) {
+    ConnectionContext(
+            Channel channel, ListenerDependencies dependencies, MemoryAccount memory, Consumer<String> closer) {
         this.channel = channel;
         this.clientHost = channel.remoteAddress() instanceof InetSocketAddress address
                 ? address.getAddress().getHostAddress()

@@ -1,8 +1,8 @@
 package dev.balsa.kafka.network;
 
 import dev.balsa.broker.api.admin.MetadataApi;
-import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.http.listener.ListenerDependencies;
+import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.security.BrokerTls;
@@ -46,7 +46,10 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private final List<Future<?>> timers;
     private volatile boolean closed;
 
-    /** @param loader is called in the background, since loading the codec would delay the broker's start or an event loop */
+    /**
+     * @param loader is called in the background, since loading the codec would delay the broker's start or an event
+     *     loop
+     */
     public KafkaServer(ListenerDependencies dependencies, Supplier<ApiTable> loader) throws IOException {
         this.dependencies = dependencies;
         this.loader = loader;

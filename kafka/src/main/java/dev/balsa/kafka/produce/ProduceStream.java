@@ -1,10 +1,10 @@
 package dev.balsa.kafka.produce;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.produce.ProduceApi;
-import dev.balsa.broker.api.produce.ProduceSession;
 import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.produce.ProduceApi;
+import dev.balsa.broker.api.produce.ProduceSession;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -94,8 +94,8 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
     }
 
     /**
-     * As in Kafka, a producer continues its sequence after its state has expired or its topic was created again. A batch
-     * still cannot overtake the producer's first one on this connection.
+     * As in Kafka, a producer continues its sequence after its state has expired or its topic was created again. A
+     * batch still cannot overtake the producer's first one on this connection.
      */
     private void submitAcceptingUnknownProducers(Pending next) throws FailureException {
         ProduceApi.Request request = next.request;

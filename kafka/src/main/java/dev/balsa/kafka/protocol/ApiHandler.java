@@ -27,7 +27,9 @@ public record ApiHandler<Q extends ApiMessage>(
     /** Runs on a network event loop and must not block. A handler serves all connections. */
     @FunctionalInterface
     public interface Handler<Q> {
-        /** A {@link FailureException} or Kafka {@link ApiException}, thrown or in the future, fails the whole request. */
+        /**
+         * A {@link FailureException} or Kafka {@link ApiException}, thrown or in the future, fails the whole request.
+         */
         CompletableFuture<? extends ApiMessage> handle(KafkaRequest request, Q body) throws FailureException;
     }
 

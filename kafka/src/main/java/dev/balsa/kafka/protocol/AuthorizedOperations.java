@@ -11,10 +11,10 @@ import static dev.balsa.broker.security.access.AclOperation.IDEMPOTENT_WRITE;
 import static dev.balsa.broker.security.access.AclOperation.READ;
 import static dev.balsa.broker.security.access.AclOperation.WRITE;
 
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import java.util.List;
 
 /**

@@ -21,7 +21,10 @@ public final class ClientSoftware {
         return isJava || isLibrdkafka;
     }
 
-    /** Whether its producer raises its epoch after {@code UNKNOWN_PRODUCER_ID}. Those of librdkafka and kafkajs can fail for good. */
+    /**
+     * Whether its producer raises its epoch after {@code UNKNOWN_PRODUCER_ID}. Those of librdkafka and kafkajs can fail
+     * for good.
+     */
     public boolean recoversFromUnknownProducer() {
         return isJava;
     }

@@ -83,13 +83,18 @@ public final class KafkaErrors {
         };
     }
 
-    /** For SyncGroup and Heartbeat, to which Kafka never responds with COORDINATOR_LOAD_IN_PROGRESS. It would be fatal to a Java consumer. */
+    /**
+     * For SyncGroup and Heartbeat, to which Kafka never responds with COORDINATOR_LOAD_IN_PROGRESS. It would be fatal
+     * to a Java consumer.
+     */
     public static Errors generation(Failure failure) {
         Errors error = coordinator(failure);
         return error == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.COORDINATOR_NOT_AVAILABLE : error;
     }
 
-    /** For requests to the controller. Clients repeat a request after NOT_CONTROLLER, so it means that nothing changed. */
+    /**
+     * For requests to the controller. Clients repeat a request after NOT_CONTROLLER, so it means that nothing changed.
+     */
     public static Errors controller(Failure failure) {
         if (!failure.reason().isRetriable()) {
             return of(failure);
@@ -97,7 +102,9 @@ public final class KafkaErrors {
         return failure.definitelyNotWritten() ? Errors.NOT_CONTROLLER : Errors.REQUEST_TIMED_OUT;
     }
 
-    /** For Fetch. The offset that {@code acks=1} has returned may not be committed yet, which must not reset a consumer. */
+    /**
+     * For Fetch. The offset that {@code acks=1} has returned may not be committed yet, which must not reset a consumer.
+     */
     public static Errors fetch(Failure failure, long offset) {
         return offset > bound(failure, "high_watermark") && offset <= bound(failure, "log_end_offset")
                 ? Errors.NOT_LEADER_OR_FOLLOWER

@@ -1,14 +1,14 @@
 package dev.balsa.kafka.security;
 
-import dev.balsa.broker.security.access.Principal;
-import dev.balsa.broker.security.access.ScramMechanism;
-import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.Authenticator;
 import dev.balsa.broker.security.LoginSession;
+import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.kafka.protocol.KafkaConnection;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -24,8 +24,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The identity of one connection. A client either runs a SASL exchange before its first ordinary request, or is identified
- * at that request by its certificate or as anonymous. Event loop only, except for {@link #principal}.
+ * The identity of one connection. A client either runs a SASL exchange before its first ordinary request, or is
+ * identified at that request by its certificate or as anonymous. Event loop only, except for {@link #principal}.
  */
 public final class ConnectionLogin {
     private static final String PLAIN = "PLAIN";

@@ -1,7 +1,7 @@
 package dev.balsa.kafka.security;
 
-import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.security.access.Principal;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

@@ -8,9 +8,9 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.KafkaErrors;
@@ -291,7 +291,9 @@ public final class TransactionHandlers {
         return error(Futures.failure(thrown), knowsFenced);
     }
 
-    /** In version 1 of the protocol, a producer cannot learn the epoch that follows a timeout, so it counts as fenced. */
+    /**
+     * In version 1 of the protocol, a producer cannot learn the epoch that follows a timeout, so it counts as fenced.
+     */
     private static Errors error(Failure failure, boolean knowsFenced) {
         return switch (failure.reason()) {
             case PRODUCER_FENCED, TRANSACTION_ABORTED ->

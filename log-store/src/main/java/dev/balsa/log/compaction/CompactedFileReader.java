@@ -28,7 +28,10 @@ final class CompactedFileReader implements AutoCloseable {
         this.handle = io.open(directory.resolve(file.name()));
     }
 
-    /** Returns batches from the first that ends after {@code offset}, which must exist: at least one, up to {@code maxBytes}. */
+    /**
+     * Returns batches from the first that ends after {@code offset}, which must exist: at least one, up to
+     * {@code maxBytes}.
+     */
     List<StoredEntry> read(long offset, int maxBytes) throws IOException {
         long position = positionOf(offset);
         EntryHeader first = EntryHeader.read(bytes(position, EntryFrame.HEADER_BYTES), 0);

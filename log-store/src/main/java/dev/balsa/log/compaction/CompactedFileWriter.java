@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.zip.CRC32C;
 
-/** Writes one compacted file, which has no effect until a manifest lists it. Not thread-safe, and unusable after a failure. */
+/**
+ * Writes one compacted file, which has no effect until a manifest lists it. Not thread-safe, and unusable after a
+ * failure.
+ */
 public final class CompactedFileWriter implements AutoCloseable {
     private static final int BUFFER_BYTES = 256 << 10;
 

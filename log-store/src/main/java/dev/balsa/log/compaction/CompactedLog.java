@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The compacted prefix of one replica. Any thread may read. One writer at a time creates files and commits them; a commit is
- * atomic and durable, so a crash leaves the previous version or the next. Holds no open files.
+ * The compacted prefix of one replica. Any thread may read. One writer at a time creates files and commits them; a
+ * commit is atomic and durable, so a crash leaves the previous version or the next. Holds no open files.
  */
 public final class CompactedLog {
     private static final String NEXT_MANIFEST = PrefixManifest.NAME + ".next";
@@ -50,7 +50,9 @@ public final class CompactedLog {
         this.group = group;
     }
 
-    /** Opens an existing prefix. One without a readable manifest is empty, and its owner finds that records are missing. */
+    /**
+     * Opens an existing prefix. One without a readable manifest is empty, and its owner finds that records are missing.
+     */
     public static CompactedLog open(FileIo io, Path directory, RaftGroupId group) throws IOException {
         CompactedLog log = new CompactedLog(io, directory, group);
         if (io.exists(log.manifestPath())) {
@@ -97,8 +99,8 @@ public final class CompactedLog {
     // Reading
 
     /**
-     * Returns batches of one file, from the first that ends after {@code offset}: at least one, up to {@code maxBytes}. The
-     * result is empty if the prefix has no such batch. Blocks.
+     * Returns batches of one file, from the first that ends after {@code offset}: at least one, up to {@code maxBytes}.
+     * The result is empty if the prefix has no such batch. Blocks.
      */
     public List<StoredEntry> read(long offset, int maxBytes) throws IOException {
         return onLatest(prefix -> read(prefix, offset, maxBytes));
@@ -110,7 +112,9 @@ public final class CompactedLog {
         return file == null ? List.of() : withReader(file, reader -> reader.read(offset, maxBytes));
     }
 
-    /** Base offset of the first batch that ends after {@code fromOffset} and has at least this timestamp, or -1. Blocks. */
+    /**
+     * Base offset of the first batch that ends after {@code fromOffset} and has at least this timestamp, or -1. Blocks.
+     */
     public long offsetForTimestamp(long timestampMs, long fromOffset) throws IOException {
         return onLatest(prefix -> {
             for (CompactedFile file : prefix.files()) {
@@ -156,8 +160,8 @@ public final class CompactedLog {
     // Corruption
 
     /**
-     * Verifies the next chunk and updates {@link #corruption}. A pass first rewrites the manifest if it is unreadable. One
-     * thread only.
+     * Verifies the next chunk and updates {@link #corruption}. A pass first rewrites the manifest if it is unreadable.
+     * One thread only.
      *
      * @return the bytes read, 0 at the end of a pass
      */
@@ -301,7 +305,9 @@ public final class CompactedLog {
         isManifestCertain = true;
     }
 
-    /** Frees the space of files that were never committed, or whose deletion a crash interrupted. No writer may be open. */
+    /**
+     * Frees the space of files that were never committed, or whose deletion a crash interrupted. No writer may be open.
+     */
     public synchronized void deleteUnlistedFiles() throws IOException {
         if (isClosed || !isManifestCertain) {
             return;

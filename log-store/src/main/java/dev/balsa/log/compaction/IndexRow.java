@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * A row of a compacted file's sparse index. Each row has its own checksum, so a reader searches the index on disk and keeps
- * nothing in memory.
+ * A row of a compacted file's sparse index. Each row has its own checksum, so a reader searches the index on disk and
+ * keeps nothing in memory.
  *
  * @param maxTimestampBeforeMs largest timestamp of all earlier batches in the file, or -1
  */

@@ -44,7 +44,10 @@ public final class PrefixInspection {
         }
     }
 
-    /** A crash before the first commit also leaves a file without a manifest, but then the segments still have its records. */
+    /**
+     * A crash before the first commit also leaves a file without a manifest, but then the segments still have its
+     * records.
+     */
     private static boolean hasReplacedSegments(List<String> names, long logStartOffset) {
         long segmentsOffset = firstOffset(names, SEGMENT_SUFFIX);
         return Math.max(firstOffset(names, CompactedFile.SUFFIX), logStartOffset) < segmentsOffset

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * The content of the file that lists a replica's compacted files.
  *
  * @param current the prefix that reads use
- * @param incoming the part of another prefix that has been copied from peers so far; may share files with {@code current}
+ * @param incoming the part of another prefix that has been copied from peers so far; may share files with
+ *     {@code current}
  */
 record PrefixManifest(CompactedPrefix current, CompactedPrefix incoming) {
     static final String NAME = "compacted";

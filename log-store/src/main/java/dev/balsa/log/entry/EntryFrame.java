@@ -21,17 +21,19 @@ import org.jspecify.annotations.Nullable;
  * 20 kind u8, 21 format version u8 (1), 22 reserved u16
  * 24 baseOffset u64       of the first record; for control entries the offset the next record will get
  * 32 recordCount u32      0 for control entries
- * 36 payloadChecksum u32  CRC32C, DATA: over payload bytes 21 to the end, which is the batch's own CRC; else over all of it
+ * 36 payloadChecksum u32  CRC32C, DATA: over payload bytes 21 to the end, which is the batch's own CRC;
+ *                         else over all of it
  * 40 appendTimeMs i64     stamped by the leader, decreasing only after a wrong clock
  * 48 maxTimestampMs i64   largest record timestamp; -1 for control entries
  * 56 reserved u64
- * 64 payload              DATA: one Kafka RecordBatch v2, CONFIGURATION: {@link Configuration#encode}, else kind-specific
+ * 64 payload              DATA: one Kafka RecordBatch v2, CONFIGURATION: {@link Configuration#encode},
+ *                         else kind-specific
  * </pre>
  *
  * The header is verified on its own, so a scan can skip a corrupt payload and no length is trusted before it is
- * checked. The first 21 bytes of a DATA payload are outside the batch's CRC, but each of them repeats a header field (base
- * offset, length, leader epoch = term, magic 2, CRC) and is compared with it: every bit of a frame is covered, and no
- * payload byte is hashed twice. Reserved bytes are 0.
+ * checked. The first 21 bytes of a DATA payload are outside the batch's CRC, but each of them repeats a header field
+ * (base offset, length, leader epoch = term, magic 2, CRC) and is compared with it: every bit of a frame is covered,
+ * and no payload byte is hashed twice. Reserved bytes are 0.
  */
 public final class EntryFrame {
     public static final int HEADER_BYTES = 64;

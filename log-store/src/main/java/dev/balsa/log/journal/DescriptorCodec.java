@@ -39,7 +39,9 @@ public final class DescriptorCodec {
         putConfiguration(out, descriptor.initialConfiguration());
     }
 
-    /** @throws IllegalArgumentException or {@link java.nio.BufferUnderflowException} if the bytes are not a descriptor */
+    /**
+     * @throws IllegalArgumentException or {@link java.nio.BufferUnderflowException} if the bytes are not a descriptor
+     */
     public static GroupDescriptor readDescriptor(RaftGroupId group, ByteBuffer in) {
         byte[] topic = readBytes(in, MAX_TOPIC_BYTES);
         UUID topicId = readUuid(in);

@@ -5,8 +5,8 @@ import java.util.List;
 
 /**
  * Appends to the write-ahead journal, one frame and one fsync per call. Frames are numbered by log sequence number
- * (LSN). One thread appends; one other may use {@link #release}, {@link #recycleFreed}, {@link #preallocateSpare} and the
- * counters.
+ * (LSN). One thread appends; one other may use {@link #release}, {@link #recycleFreed}, {@link #preallocateSpare} and
+ * the counters.
  *
  * <p>An exception from {@link #append} is fatal. Never retry: after a failed fsync the kernel may mark unwritten pages
  * clean.
@@ -23,7 +23,9 @@ public final class Journal implements AutoCloseable {
 
     /** A journal that grows on demand allocates this many bytes for each one written. */
     private static final int GROWTH_FACTOR = 4;
-    /** It needs spares once 1/n of the current file is used: the largest entry takes half, and a quarter is reserved. */
+    /**
+     * It needs spares once 1/n of the current file is used: the largest entry takes half, and a quarter is reserved.
+     */
     private static final int FIRST_SPARE_DIVISOR = 8;
     /** 1/n of the last file is reserved for checkpoints. */
     private static final int CHECKPOINT_RESERVE_DIVISOR = 4;

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * The files of a journal: live files, the current one last, and spares. A spare is named after a new generation, and
  * its name is durable before its first frame is written.
  *
- * <p>The journal thread calls {@link #take}; the background thread calls {@link #prepareRecycled}, {@link #preallocateStep}
- * and {@link #release}.
+ * <p>The journal thread calls {@link #take}; the background thread calls {@link #prepareRecycled},
+ * {@link #preallocateStep} and {@link #release}.
  */
 final class JournalFiles {
     private record Live(JournalFile file, long firstLsn) {}

@@ -39,8 +39,8 @@ public final class EntryTail {
     }
 
     /**
-     * The no-op entries that a log may hold before it needs a segment. Every election appends one, so an empty partition
-     * has no files until it has had this many leaders.
+     * The no-op entries that a log may hold before it needs a segment. Every election appends one, so an empty
+     * partition has no files until it has had this many leaders.
      */
     private static final int MAX_ENTRIES_WITHOUT_SEGMENT = 8;
 
@@ -86,8 +86,8 @@ public final class EntryTail {
     }
 
     /**
-     * The next entries for these segments: from the front up to {@code toIndex}, up to {@code maxBytes} but at least one
-     * if there is one. None while the log is too small to need a segment.
+     * The next entries for these segments: from the front up to {@code toIndex}, up to {@code maxBytes} but at least
+     * one if there is one. None while the log is too small to need a segment.
      */
     public synchronized Front front(SegmentedLog segments, long toIndex, long maxBytes) {
         Slot first = slots.peekFirst();

@@ -64,7 +64,10 @@ public interface LogMaintenance {
     /** The snapshot metadata at the local log start, as sent in InstallSnapshot. */
     SnapshotMetadata snapshotMetadata();
 
-    /** The log start offset that the stored control entries have set. Unlike {@link PartitionLog#startOffset}, independent of local files. */
+    /**
+     * The log start offset that the stored control entries have set. Unlike {@link PartitionLog#startOffset},
+     * independent of local files.
+     */
     long deletedOffset();
 
     /** Describes all segments, oldest first, the active one last. Does no I/O. */
@@ -74,8 +77,8 @@ public interface LogMaintenance {
     long segmentOffsetAt(long index);
 
     /**
-     * Declares that the partition has been compacted. From then on, records above the log start offset that precede the first
-     * segment or {@code compactedOffset} count as {@link #corruption} unless the compacted prefix covers them.
+     * Declares that the partition has been compacted. From then on, records above the log start offset that precede the
+     * first segment or {@code compactedOffset} count as {@link #corruption} unless the compacted prefix covers them.
      */
     void requireCompacted(long compactedOffset);
 

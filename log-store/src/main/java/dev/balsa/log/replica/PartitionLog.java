@@ -32,7 +32,10 @@ public interface PartitionLog extends GroupLog {
      */
     long offsetForTimestamp(long timestampMs, long fromOffset) throws IOException;
 
-    /** The compacted prefix, which {@link #readFromOffset} and {@link #offsetForTimestamp} use below its end. Thread-safe. */
+    /**
+     * The compacted prefix, which {@link #readFromOffset} and {@link #offsetForTimestamp} use below its end.
+     * Thread-safe.
+     */
     CompactedLog compacted();
 
     LogMaintenance maintenance();

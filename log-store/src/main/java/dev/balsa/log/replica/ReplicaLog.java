@@ -364,7 +364,10 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
         host.requestScrub(this);
     }
 
-    /** Verifies the next chunk of the segments, then of the compacted prefix. Returns the bytes read, 0 at the end of a pass. */
+    /**
+     * Verifies the next chunk of the segments, then of the compacted prefix. Returns the bytes read, 0 at the end of a
+     * pass.
+     */
     public long scrub(int maxBytes) throws IOException {
         long bytes = isScrubbingPrefix ? 0 : segments.scrub(maxBytes);
         if (bytes == 0) {

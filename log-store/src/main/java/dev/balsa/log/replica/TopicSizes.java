@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Sums the sizes of a store's logs by topic, measuring only the logs that have changed since the last query. Thread-safe. */
+/**
+ * Sums the sizes of a store's logs by topic, measuring only the logs that have changed since the last query.
+ * Thread-safe.
+ */
 public final class TopicSizes {
     private record Total(int logs, long bytes) {}
 

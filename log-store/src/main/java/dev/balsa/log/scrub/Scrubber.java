@@ -60,8 +60,8 @@ public final class Scrubber {
     }
 
     /**
-     * Gives priority to logs that have lost a segment or a compacted file, which the next pass would find up to an hour later. Each call
-     * checks a bounded number of logs, and the next continues after them.
+     * Gives priority to logs that have lost a segment or a compacted file, which the next pass would find up to an hour
+     * later. Each call checks a bounded number of logs, and the next continues after them.
      */
     public void findDeletedSegments() throws IOException {
         corrupt.values().removeIf(group -> !isCorrupt(group));

@@ -11,9 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists a group's closed segments, so that recovery reads a single file and segments can be verified. A {@link
- * ChecksumEnvelope} with magic {@code BALSAMAN} and this body: group u64, startBaseOffset u64, count u32, and one {@link
- * SegmentSummary} per closed segment, oldest first.
+ * Lists a group's closed segments, so that recovery reads a single file and segments can be verified. A
+ * {@link ChecksumEnvelope} with magic {@code BALSAMAN} and this body: group u64, startBaseOffset u64, count u32, and
+ * one {@link SegmentSummary} per closed segment, oldest first.
  *
  * @param startBaseOffset base offset of the oldest segment, possibly the active one; older files are pending deletion
  */

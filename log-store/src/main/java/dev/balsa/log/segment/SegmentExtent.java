@@ -18,8 +18,8 @@ public record SegmentExtent(
     }
 
     /**
-     * Replaces the append times that a wrong clock has put after {@code plausibleUntilMs}. Such a segment is at least as old as
-     * the next one with plausible times; if there is none, it is unchanged.
+     * Replaces the append times that a wrong clock has put after {@code plausibleUntilMs}. Such a segment is at least
+     * as old as the next one with plausible times; if there is none, it is unchanged.
      *
      * @param extents oldest first
      */

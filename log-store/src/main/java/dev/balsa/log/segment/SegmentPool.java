@@ -50,8 +50,8 @@ public final class SegmentPool implements AutoCloseable {
     }
 
     /**
-     * Frees file descriptors by syncing the least recently written logs, if too many have unsynced bytes. No other thread
-     * may be writing to a log of this pool.
+     * Frees file descriptors by syncing the least recently written logs, if too many have unsynced bytes. No other
+     * thread may be writing to a log of this pool.
      */
     public void forceExcess(ParallelIo syncs) throws IOException {
         unforced.forceExcess(syncs);

@@ -40,7 +40,8 @@ public final class SegmentedLog implements AutoCloseable {
 
     private volatile LogView view;
 
-    private SegmentedLog(SegmentDirectory directory, RaftGroupId group, SegmentLoader.Result opened, SegmentPosition end) {
+    private SegmentedLog(
+            SegmentDirectory directory, RaftGroupId group, SegmentLoader.Result opened, SegmentPosition end) {
         this.directory = directory;
         this.group = group;
         this.reader = new SegmentReader(directory);
@@ -70,8 +71,8 @@ public final class SegmentedLog implements AutoCloseable {
     /**
      * Like {@link #open}, but keeps data beyond the checkpoint until {@link #endReplay}, for the replay to overwrite.
      */
-    public static SegmentedLog openToReplay(SegmentPool pool, RaftGroupId group, Path directory, SegmentPosition checkpoint)
-            throws IOException {
+    public static SegmentedLog openToReplay(
+            SegmentPool pool, RaftGroupId group, Path directory, SegmentPosition checkpoint) throws IOException {
         SegmentDirectory files = new SegmentDirectory(pool, directory);
         SegmentLoader.Result opened = new SegmentLoader(files, group, checkpoint).run();
         return new SegmentedLog(files, group, opened, checkpoint);
@@ -329,8 +330,8 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     /**
-     * Verifies the next chunk of the log and adds findings to {@link #corruption}. Corrupt segment headers are rewritten
-     * immediately from memory.
+     * Verifies the next chunk of the log and adds findings to {@link #corruption}. Corrupt segment headers are
+     * rewritten immediately from memory.
      *
      * @return approximate bytes read; 0 at the end of a pass
      */

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.SequencedSet;
 
 /**
- * Bounds the number of logs with unsynced bytes. Each keeps a file open until its fsync, because the kernel may report a
- * writeback error only to a descriptor that was open at the time. Thread-safe, except for {@link #forceExcess}.
+ * Bounds the number of logs with unsynced bytes. Each keeps a file open until its fsync, because the kernel may report
+ * a writeback error only to a descriptor that was open at the time. Thread-safe, except for {@link #forceExcess}.
  */
 final class UnforcedLogs {
     /** The file system merges concurrent fsyncs into one commit, so files are synced in batches. */

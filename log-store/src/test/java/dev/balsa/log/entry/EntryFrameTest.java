@@ -66,7 +66,9 @@ class EntryFrameTest {
         assertEquals(-1, EntryFrame.maxTimestampMs(decoded));
     }
 
-    /** The layout is a contract with the disk and other languages: it may only change together with its version byte. */
+    /**
+     * The layout is a contract with the disk and other languages: it may only change together with its version byte.
+     */
     @Test
     void layout_is_pinned() {
         Entry noop = EntryFrame.control(

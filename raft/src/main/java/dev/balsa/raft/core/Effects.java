@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The output of {@link RaftCore#step}, comparable to etcd's {@code Ready}. A reusable buffer owned by the caller:
- * several steps of one core (an iteration) may fill it, and their writes merge into one {@link Persist}. The caller must
- * submit the write first, then send the messages, then deliver the results.
+ * several steps of one core (an iteration) may fill it, and their writes merge into one {@link Persist}. The caller
+ * must submit the write first, then send the messages, then deliver the results.
  */
 public final class Effects {
     /** An outgoing message. */
@@ -134,8 +134,8 @@ public final class Effects {
     /** Truncates the log, including entries of this iteration that have not been submitted to storage. */
     void persistTruncation(long fromIndex) {
         requireOpen();
-        // The log in storage ends just before this iteration's first entry, so truncating at or after that entry does not
-        // affect it. After a snapshot install in this iteration, storage has no entries.
+        // The log in storage ends just before this iteration's first entry, so truncating at or after that entry does
+        // not affect it. After a snapshot install in this iteration, storage has no entries.
         boolean reachesStorage =
                 snapshot == null && (entries.isEmpty() || entries.getFirst().index() > fromIndex);
         while (!entries.isEmpty() && entries.getLast().index() >= fromIndex) {

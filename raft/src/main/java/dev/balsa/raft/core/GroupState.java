@@ -43,7 +43,9 @@ final class GroupState {
 
     private long leaderContactTick;
     private boolean leaderSuspected;
-    /** Before this tick, a leader that this replica no longer tracks may hold a read lease that counts on this replica. */
+    /**
+     * Before this tick, a leader that this replica no longer tracks may hold a read lease that counts on this replica.
+     */
     private long priorLeaseEndTick;
 
     private DiskState disk = DiskState.HEALTHY;
@@ -195,7 +197,10 @@ final class GroupState {
         priorLeaseEndTick = 0;
     }
 
-    /** Called before adopting a higher term from {@code sender}: the current leader has not seen that term and keeps its lease. */
+    /**
+     * Called before adopting a higher term from {@code sender}: the current leader has not seen that term and keeps its
+     * lease.
+     */
     void preserveLease(ReplicaId sender) {
         if (leader != null && !leader.equals(self) && isStickyAgainst(sender)) {
             priorLeaseEndTick = leaderContactTick() + settings.electionTicksMin();

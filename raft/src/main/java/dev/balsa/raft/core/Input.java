@@ -107,9 +107,10 @@ public sealed interface Input {
     record ReadIndex(long token) implements Request {}
 
     /**
-     * Makes this replica the only voter without the agreement of a majority, and elects it. This leaves Raft's guarantees: committed entries
-     * that this replica lacks are lost, and the caller must keep the lost voters from ever reaching the group again. Ignored if the replica
-     * knows a leader or has changed since the caller inspected it.
+     * Makes this replica the only voter without the agreement of a majority, and elects it. This leaves Raft's
+     * guarantees: committed entries that this replica lacks are lost, and the caller must keep the lost voters from
+     * ever reaching the group again. Ignored if the replica knows a leader or has changed since the caller inspected
+     * it.
      *
      * @param expectedLast the last entry at the time of the inspection
      * @param term of the appended entries; higher than any term that a former member may have reached

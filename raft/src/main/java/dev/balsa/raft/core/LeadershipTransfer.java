@@ -6,8 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transfers leadership to another voter (Raft thesis, section 3.10). The leader rejects proposals so that the target can catch
- * up, and sends TimeoutNow once the target has persisted the whole log. The transfer fails after one election timeout.
+ * Transfers leadership to another voter (Raft thesis, section 3.10). The leader rejects proposals so that the target
+ * can catch up, and sends TimeoutNow once the target has persisted the whole log. The transfer fails after one election
+ * timeout.
  */
 final class LeadershipTransfer {
     private record PendingTransfer(long token, ReplicaId target, long deadlineTick) {}
@@ -26,7 +27,10 @@ final class LeadershipTransfer {
         return pending != null;
     }
 
-    /** Whether TimeoutNow was sent. From then on the target can win an election at any time, regardless of the read lease. */
+    /**
+     * Whether TimeoutNow was sent. From then on the target can win an election at any time, regardless of the read
+     * lease.
+     */
     boolean hasSentTimeoutNow() {
         return timeoutNowSent;
     }

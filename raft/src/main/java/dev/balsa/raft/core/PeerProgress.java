@@ -168,8 +168,8 @@ final class PeerProgress {
     /**
      * Called at the start of each periodic heartbeat round.
      *
-     * @return whether to check for a lost request because entries or a snapshot remain unacknowledged. Checks back off: on
-     *     a busy machine acknowledgements take longer than a round, and checks from thousands of groups would add to
+     * @return whether to check for a lost request because entries or a snapshot remain unacknowledged. Checks back off:
+     *     on a busy machine acknowledgements take longer than a round, and checks from thousands of groups would add to
      *     the load.
      */
     boolean onRoundStart() {

@@ -65,8 +65,8 @@ public final class RaftCore {
         try {
             role = dispatch(input, out);
         } catch (InvariantViolation violation) {
-            // This iteration's effects may depend on the invalid state. Dropping them is equivalent to crashing before the
-            // iteration.
+            // This iteration's effects may depend on the invalid state. Dropping them is equivalent to crashing before
+            // the iteration.
             out.clear();
             role = halt(violation.getMessage(), out);
         }

@@ -204,7 +204,9 @@ public final class GroupLiveness {
         link(liveness.leaderSession(route(peer), sessionId, timeouts));
     }
 
-    /** Starts probing the peer's broker if necessary, and returns whether it has not responded for a silence timeout. */
+    /**
+     * Starts probing the peer's broker if necessary, and returns whether it has not responded for a silence timeout.
+     */
     public boolean isAbsent(ReplicaId peer) {
         return liveness.leaderSession(route(peer), LeaderSession.WATCH, timeouts)
                 .isSilent();

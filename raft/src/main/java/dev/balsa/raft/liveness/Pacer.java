@@ -10,8 +10,9 @@ import java.util.SequencedSet;
 
 /**
  * Limits how many groups of an event loop hold an election or wake up at a time. Thousands at once would delay the
- * responses that each of them waits for, until they all time out. Permits are granted together at a tick, so that their messages
- * share frames and their votes share an fsync, and end when the work is done, so that the rate adapts to the load.
+ * responses that each of them waits for, until they all time out. Permits are granted together at a tick, so that their
+ * messages share frames and their votes share an fsync, and end when the work is done, so that the rate adapts to the
+ * load.
  */
 final class Pacer {
     static final int MAX_PERMITS = 128;

@@ -215,7 +215,10 @@ public final class LogView {
         return range;
     }
 
-    /** Entries from {@code fromIndex} on, which must be in memory: at least one, and no more than fit into {@code maxBytes}. */
+    /**
+     * Entries from {@code fromIndex} on, which must be in memory: at least one, and no more than fit into
+     * {@code maxBytes}.
+     */
     public List<Entry> slice(long fromIndex, int maxBytes) {
         Entry first = window.get(fromIndex);
         long bytes = first.sizeBytes();

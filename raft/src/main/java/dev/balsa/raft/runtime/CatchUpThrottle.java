@@ -4,8 +4,8 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 
 /**
- * Limits the rate at which a host's leaders send stored entries and snapshots to learners. The host never applies it to a voter, so it cannot
- * delay a commit or an election. Thread-safe and non-blocking.
+ * Limits the rate at which a host's leaders send stored entries and snapshots to learners. The host never applies it to
+ * a voter, so it cannot delay a commit or an election. Thread-safe and non-blocking.
  */
 public interface CatchUpThrottle {
 

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs an event loop on a shared executor thread, one task per iteration. An iteration sees all messages that thread has received,
- * and its outgoing messages are sent before the next iteration.
+ * Runs an event loop on a shared executor thread, one task per iteration. An iteration sees all messages that thread
+ * has received, and its outgoing messages are sent before the next iteration.
  */
 final class ExecutorLoopDriver implements LoopDriver {
     private static final long MIN_SLICE_NANOS = 5_000_000L;
@@ -21,8 +21,8 @@ final class ExecutorLoopDriver implements LoopDriver {
     private final HostFailureListener failures;
     private final CountDownLatch terminated = new CountDownLatch(1);
     /**
-     * The thread that clears this flag must schedule an iteration. Never set after termination, when the executor may be shut
-     * down.
+     * The thread that clears this flag must schedule an iteration. Never set after termination, when the executor may
+     * be shut down.
      */
     private final AtomicBoolean isIdle = new AtomicBoolean();
 

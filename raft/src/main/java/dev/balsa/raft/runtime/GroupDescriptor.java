@@ -14,4 +14,9 @@ import java.util.UUID;
  * @param initialConfiguration the group's first configuration, or {@link Configuration#EMPTY} for a replica added later
  */
 public record GroupDescriptor(
-        RaftGroupId group, String topic, UUID topicId, int partition, ReplicaId self, Configuration initialConfiguration) {}
+        RaftGroupId group,
+        String topic,
+        UUID topicId,
+        int partition,
+        ReplicaId self,
+        Configuration initialConfiguration) {}

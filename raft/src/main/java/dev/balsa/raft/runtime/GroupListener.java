@@ -70,8 +70,8 @@ public interface GroupListener {
     }
 
     /**
-     * How long {@link #onTick} may be delayed if no event occurs, {@link Long#MAX_VALUE} if there is no deadline. Polled
-     * after each tick of a quiescent group. Even without a deadline, the host ticks a few such groups in turn.
+     * How long {@link #onTick} may be delayed if no event occurs, {@link Long#MAX_VALUE} if there is no deadline.
+     * Polled after each tick of a quiescent group. Even without a deadline, the host ticks a few such groups in turn.
      *
      * @return empty to be ticked according to {@link #isIdle}
      */

@@ -26,8 +26,8 @@ import java.util.function.Function;
 
 /**
  * The single-threaded event loop of many Raft groups. Each {@link #iterate iteration} drains pending events, steps the
- * affected groups and executes their effects together, which batches whatever arrived during the previous iteration. The
- * caller supplies the thread.
+ * affected groups and executes their effects together, which batches whatever arrived during the previous iteration.
+ * The caller supplies the thread.
  */
 final class GroupLoop {
     /** Limits flush rounds, so that a listener that proposes from every callback cannot starve other events. */
@@ -81,9 +81,14 @@ final class GroupLoop {
         this.wakeUp = wakeUp;
         this.blockingIo = new BlockingIo(dependencies.blockingIo(), this::execute, settings.maxBlockingTasks());
         this.ticks = new TickSchedule(
-                settings.tickNanos(), settings.maxCatchUpTicks(), dependencies.clock().nanos());
+                settings.tickNanos(),
+                settings.maxCatchUpTicks(),
+                dependencies.clock().nanos());
         // Include journals that hold none of this loop's groups: any journal failure halts all groups.
-        dependencies.store().journals().forEach(journal -> writeQueues.put(journal, new JournalWriteQueue(this, journal)));
+        dependencies
+                .store()
+                .journals()
+                .forEach(journal -> writeQueues.put(journal, new JournalWriteQueue(this, journal)));
     }
 
     void execute(Runnable task) {

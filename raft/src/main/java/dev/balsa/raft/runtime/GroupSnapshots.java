@@ -37,8 +37,8 @@ public interface GroupSnapshots {
     void stage(SnapshotChunk chunk) throws IOException;
 
     /**
-     * Obtains the files that the completely staged snapshot refers to, if this replica lacks any. The log is not reset before
-     * they are durable. Called on the event loop, so it must not block.
+     * Obtains the files that the completely staged snapshot refers to, if this replica lacks any. The log is not reset
+     * before they are durable. Called on the event loop, so it must not block.
      *
      * @param whenDurable runs on any thread; never, if a later call supersedes this one
      * @return false if nothing is lacking, in which case the callback is not used

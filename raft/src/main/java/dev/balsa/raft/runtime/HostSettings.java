@@ -26,8 +26,8 @@ public record HostSettings(
         int deliveryBytes,
         long cacheBytes) {
     /**
-     * One loop, 50 ms ticks with at most 3 replayed, iterations of 512 events or 1 ms, 32 MiB of queued proposals, 16 MiB of
-     * cache.
+     * One loop, 50 ms ticks with at most 3 replayed, iterations of 512 events or 1 ms, 32 MiB of queued proposals, 16
+     * MiB of cache.
      */
     public static final HostSettings DEFAULT =
             new HostSettings(1, 50_000_000L, 3, 512, 1_000_000L, 32L << 20, 16, 1 << 20, 16L << 20);

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Queues listener events after each step, preserving the order that merged {@link Effects} lose. If a proposal is
- * appended and leadership is lost in one iteration, the listener must see the append first, or it would never complete the
- * request.
+ * appended and leadership is lost in one iteration, the listener must see the append first, or it would never complete
+ * the request.
  */
 final class ListenerEventQueue {
     private final RaftCore core;

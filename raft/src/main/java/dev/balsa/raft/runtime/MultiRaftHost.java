@@ -41,7 +41,9 @@ public final class MultiRaftHost implements RaftHost {
     public static MultiRaftHost threaded(HostSettings settings, HostDependencies dependencies) {
         MultiRaftHost host = new MultiRaftHost(reportingOnce(dependencies));
         for (int i = 0; i < settings.loops(); i++) {
-            host.addLoop(settings, new ThreadLoopDriver("balsa-loop-" + i, dependencies.clock(), host.dependencies.failures()));
+            host.addLoop(
+                    settings,
+                    new ThreadLoopDriver("balsa-loop-" + i, dependencies.clock(), host.dependencies.failures()));
         }
         return host;
     }
@@ -52,7 +54,8 @@ public final class MultiRaftHost implements RaftHost {
      *
      * @param thread single-threaded; must accept tasks until {@link #close} returns. The host does not shut it down
      */
-    public static MultiRaftHost sharing(ScheduledExecutorService thread, HostSettings settings, HostDependencies dependencies) {
+    public static MultiRaftHost sharing(
+            ScheduledExecutorService thread, HostSettings settings, HostDependencies dependencies) {
         MultiRaftHost host = new MultiRaftHost(reportingOnce(dependencies));
         for (int i = 0; i < settings.loops(); i++) {
             host.addLoop(settings, new ExecutorLoopDriver(thread, dependencies.clock(), host.dependencies.failures()));
@@ -60,7 +63,9 @@ public final class MultiRaftHost implements RaftHost {
         return host;
     }
 
-    /** Creates a host driven only by {@link #iterate}, so that a whole cluster can run on one thread in simulated time. */
+    /**
+     * Creates a host driven only by {@link #iterate}, so that a whole cluster can run on one thread in simulated time.
+     */
     public static MultiRaftHost stepped(HostSettings settings, HostDependencies dependencies) {
         MultiRaftHost host = new MultiRaftHost(reportingOnce(dependencies));
         for (int i = 0; i < settings.loops(); i++) {
@@ -171,7 +176,10 @@ public final class MultiRaftHost implements RaftHost {
         return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Inspects every replica on its event loop, after the messages that are already queued. The result is ordered by group. */
+    /**
+     * Inspects every replica on its event loop, after the messages that are already queued. The result is ordered by
+     * group.
+     */
     public CompletableFuture<List<ReplicaInspection>> inspect() {
         List<CompletableFuture<ReplicaInspection>> pending = new ArrayList<>();
         for (HostedGroup group : new TreeMap<>(groups).values()) {
@@ -226,7 +234,9 @@ public final class MultiRaftHost implements RaftHost {
         loops.forEach(loop -> loop.execute(loop.sleepers()::hurry));
     }
 
-    /** Calls {@link RaftGroup#onClientWaiting} if the group runs here. Thread-safe; skipped if the loop is overloaded. */
+    /**
+     * Calls {@link RaftGroup#onClientWaiting} if the group runs here. Thread-safe; skipped if the loop is overloaded.
+     */
     public void prioritize(RaftGroupId id) {
         HostedGroup group = groups.get(id);
         if (group != null) {
@@ -234,7 +244,9 @@ public final class MultiRaftHost implements RaftHost {
         }
     }
 
-    /** The number of replicas that neither send nor expect heartbeats. Thread-safe; does not involve the event loops. */
+    /**
+     * The number of replicas that neither send nor expect heartbeats. Thread-safe; does not involve the event loops.
+     */
     public int quiescentReplicas() {
         return loops.stream().mapToInt(GroupLoop::quiescentReplicas).sum();
     }
@@ -247,8 +259,8 @@ public final class MultiRaftHost implements RaftHost {
     }
 
     /**
-     * Makes the local leader of a group replicate to a replica that it does not know. An observer normally asks by itself, but cannot if all the voters
-     * that it remembers have left, or if it missed its own removal.
+     * Makes the local leader of a group replicate to a replica that it does not know. An observer normally asks by
+     * itself, but cannot if all the voters that it remembers have left, or if it missed its own removal.
      */
     public void addObserver(RaftGroupId id, ReplicaId replica) {
         HostedGroup group = groups.get(id);

@@ -59,7 +59,10 @@ final class PeerReads {
         return deferred.isEmpty() && catchingUp.isEmpty();
     }
 
-    /** Adds new entries to the budget of the throttled learners. Otherwise they would never catch up with writes above the throttle. */
+    /**
+     * Adds new entries to the budget of the throttled learners. Otherwise they would never catch up with writes above
+     * the throttle.
+     */
     void onAppended(List<Entry> entries) {
         if (!catchingUp.isEmpty()) {
             throttle.release(catchingUp.size() * sizeBytes(entries));

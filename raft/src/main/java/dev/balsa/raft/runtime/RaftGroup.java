@@ -35,8 +35,8 @@ public interface RaftGroup {
     boolean offer(int sizeBytes, Runnable task);
 
     /**
-     * Appends all of the proposals or none. The listener gets the result later in the same iteration. They are rejected if
-     * the entry factory throws.
+     * Appends all of the proposals or none. The listener gets the result later in the same iteration. They are rejected
+     * if the entry factory throws.
      */
     void propose(long token, List<? extends Proposal> proposals);
 
@@ -60,7 +60,10 @@ public interface RaftGroup {
      */
     void changeMembership(Configuration configuration, ChangeCallback done);
 
-    /** Asks whichever of these replicas leads to replicate to this one, so that it learns of membership changes that it missed. */
+    /**
+     * Asks whichever of these replicas leads to replicate to this one, so that it learns of membership changes that it
+     * missed.
+     */
     default void requestReplication(List<ReplicaId> replicas) {}
 
     /**
@@ -108,6 +111,9 @@ public interface RaftGroup {
      */
     OptionalLong readsUntilNanos();
 
-    /** Entries from {@code fromIndex} on that are still in memory, up to and including {@code toIndex}; empty if the first one is not. */
+    /**
+     * Entries from {@code fromIndex} on that are still in memory, up to and including {@code toIndex}; empty if the
+     * first one is not.
+     */
     List<Entry> inMemory(long fromIndex, long toIndex, int maxBytes);
 }

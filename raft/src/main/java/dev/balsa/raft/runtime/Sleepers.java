@@ -5,9 +5,9 @@ import java.util.SequencedMap;
 import java.util.function.Consumer;
 
 /**
- * The groups of an event loop whose maintenance has no deadline. A fixed number of them is woken per tick, longest asleep
- * first, for what no event announces: expired records, a change of the disk's state. The cost is therefore constant, and
- * the delay grows with the number of groups. Event loop only.
+ * The groups of an event loop whose maintenance has no deadline. A fixed number of them is woken per tick, longest
+ * asleep first, for what no event announces: expired records, a change of the disk's state. The cost is therefore
+ * constant, and the delay grows with the number of groups. Event loop only.
  */
 final class Sleepers<M> {
     static final int WAKES_PER_TICK = 16;

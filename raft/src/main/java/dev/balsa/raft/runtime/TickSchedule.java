@@ -1,8 +1,9 @@
 package dev.balsa.raft.runtime;
 
 /**
- * Converts a monotonic clock into event loop ticks and records the times of recent ones. Ticks slow down or stop while the loop
- * has a backlog, which is safe: timeouts count ticks and only get longer, whereas the read lease ends by the clock.
+ * Converts a monotonic clock into event loop ticks and records the times of recent ones. Ticks slow down or stop while
+ * the loop has a backlog, which is safe: timeouts count ticks and only get longer, whereas the read lease ends by the
+ * clock.
  */
 final class TickSchedule {
     /** Exceeds any election timeout, so older ticks are never needed. */
@@ -12,8 +13,9 @@ final class TickSchedule {
     static final int MAX_SLOWDOWN = 3;
 
     /**
-     * Ticks stop while an event has waited for this many. They then produce heartbeats no faster than the loop processes
-     * the responses, and a round trip through two backlogs takes less than half of the default election timeout.
+     * Ticks stop while an event has waited for this many. They then produce heartbeats no faster than the loop
+     * processes the responses, and a round trip through two backlogs takes less than half of the default election
+     * timeout.
      */
     private static final int MAX_BACKLOG_TICKS = 4;
 
@@ -85,7 +87,9 @@ final class TickSchedule {
         return hasBacklog;
     }
 
-    /** Returns an event to queue behind the backlog. Until it runs, the current tick counts towards the backlog's age. */
+    /**
+     * Returns an event to queue behind the backlog. Until it runs, the current tick counts towards the backlog's age.
+     */
     Runnable markBacklog() {
         backlogTicks++;
         return () -> backlogTicks--;

@@ -130,7 +130,9 @@ class LoopDriverTest {
     private MultiRaftHost host(HostSettings settings, Journal journal, HostFailureListener failures) {
         HostDependencies dependencies = new HostDependencies(
                 journal.store, NO_PEERS, System::nanoTime, group -> new Random(1), Runnable::run, failures);
-        return isShared ? MultiRaftHost.sharing(shared, settings, dependencies) : MultiRaftHost.threaded(settings, dependencies);
+        return isShared
+                ? MultiRaftHost.sharing(shared, settings, dependencies)
+                : MultiRaftHost.threaded(settings, dependencies);
     }
 
     private static RaftGroup start(MultiRaftHost host, Journal journal, Counter counter) {

@@ -43,7 +43,8 @@ class QuiescenceTest {
         cluster.preferredLeader = 1;
         cluster.createGroups(groupCount);
         cluster.brokers.forEach(cluster::boot);
-        groups = LongStream.rangeClosed(1, groupCount).mapToObj(RaftGroupId::new).toList();
+        groups =
+                LongStream.rangeClosed(1, groupCount).mapToObj(RaftGroupId::new).toList();
         awaitQuiescence();
         assertEquals(groupCount, led(broker(1)));
         return broker(1);
@@ -360,7 +361,9 @@ class QuiescenceTest {
                 "the write commits", 4, () -> leader.listener(GROUP).texts().equals(List.of("a")));
     }
 
-    /** The other groups keep both sessions alive, so only the pending withdrawals tell the leader that it is deposed. */
+    /**
+     * The other groups keep both sessions alive, so only the pending withdrawals tell the leader that it is deposed.
+     */
     @Test
     void deposedLeaderLosesItsLeaseWhileItsPingsAreAnswered() {
         Broker leader = start(14, 2_000);

@@ -44,7 +44,9 @@ final class TestCluster {
         boolean isBlockingIoPaused;
         int starts;
 
-        /** CPU time that the broker has used ahead of the cluster's clock. It runs again once the clock has caught up. */
+        /**
+         * CPU time that the broker has used ahead of the cluster's clock. It runs again once the clock has caught up.
+         */
         long busyNanos;
 
         Broker(int id) {
@@ -115,8 +117,8 @@ final class TestCluster {
                 brokers.stream().map(broker -> broker.replica).toList());
         for (Broker broker : brokers) {
             for (long id = 1; id <= count; id++) {
-                broker.store.create(List.of(
-                        new GroupDescriptor(new RaftGroupId(id), "t", new UUID(7, id), 0, broker.replica, configuration)));
+                broker.store.create(List.of(new GroupDescriptor(
+                        new RaftGroupId(id), "t", new UUID(7, id), 0, broker.replica, configuration)));
             }
         }
     }

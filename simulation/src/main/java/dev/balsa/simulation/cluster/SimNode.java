@@ -26,8 +26,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated host and its process. Batches inputs into iterations and executes their effects like the production runtime.
- * The process can crash, pause and restart.
+ * A simulated host and its process. Batches inputs into iterations and executes their effects like the production
+ * runtime. The process can crash, pause and restart.
  */
 public final class SimNode implements SimDisk.Owner {
     /** Beyond this the host drops messages, as full socket buffers do. */
@@ -343,7 +343,8 @@ public final class SimNode implements SimDisk.Owner {
         return snapshots.install(snapshot);
     }
 
-    // ---- iterations --------------------------------------------------------------------------------------------------
+    // ---- iterations
+    // --------------------------------------------------------------------------------------------------
 
     private void scheduleIteration() {
         if (iterationIsDue || state != State.RUNNING) {

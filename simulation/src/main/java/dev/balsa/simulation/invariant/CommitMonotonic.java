@@ -22,7 +22,8 @@ final class CommitMonotonic extends Invariant {
         long before = iteration.before().commitIndex();
         long after = iteration.after().commitIndex();
         if (after < before) {
-            throw violated("n" + iteration.node().number() + " decreases its commit index from " + before + " to " + after);
+            throw violated(
+                    "n" + iteration.node().number() + " decreases its commit index from " + before + " to " + after);
         }
         check(iteration.node(), before, after);
     }

@@ -14,12 +14,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * I8: when an entry is committed for the first time, a majority of the voters has it on disk. And a leader moves its commit
- * index only to entries of its own term (Raft paper, section 5.4.2).
+ * I8: when an entry is committed for the first time, a majority of the voters has it on disk. And a leader moves its
+ * commit index only to entries of its own term (Raft paper, section 5.4.2).
  */
 final class CommitNeedsDurableMajority extends Invariant implements CommittedLog.Listener {
     private final SimCluster cluster;
-    /** Each node's configuration before its iteration, since an iteration may commit first and then change membership. */
+    /**
+     * Each node's configuration before its iteration, since an iteration may commit first and then change membership.
+     */
     private final SortedMap<Integer, Configuration> before = new TreeMap<>();
 
     CommitNeedsDurableMajority(SimCluster cluster) {

@@ -37,9 +37,9 @@ final class LogStart extends Invariant {
     public void onIteration(Iteration iteration) {
         check(iteration.node());
         if (iteration.after().baseIndex() > iteration.after().commitIndex()) {
-            throw violated(
-                    "n" + iteration.node().number() + " has log base " + iteration.after().baseIndex()
-                            + " and has committed up to " + iteration.after().commitIndex());
+            throw violated("n" + iteration.node().number() + " has log base "
+                    + iteration.after().baseIndex() + " and has committed up to "
+                    + iteration.after().commitIndex());
         }
     }
 

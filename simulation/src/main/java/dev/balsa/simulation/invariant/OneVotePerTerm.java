@@ -33,7 +33,8 @@ final class OneVotePerTerm extends Invariant {
     @Override
     public void onIteration(Iteration iteration) {
         if (iteration.after().role() == Role.LEADER && iteration.before().role() != Role.LEADER) {
-            recordVote(iteration.node(), iteration.after().term(), iteration.node().id());
+            recordVote(
+                    iteration.node(), iteration.after().term(), iteration.node().id());
             checkElected(iteration.node(), iteration.after());
         }
     }

@@ -47,12 +47,15 @@ final class PersistBeforeSend extends Invariant {
         }
     }
 
-    /** A leader whose term is not on its disk could, after a crash, lead the same term again and fill it differently. */
+    /**
+     * A leader whose term is not on its disk could, after a crash, lead the same term again and fill it differently.
+     */
     @Override
     public void onIteration(Iteration iteration) {
         SimNode node = iteration.node();
         int term = iteration.after().term();
-        boolean isNew = iteration.after().role() == Role.LEADER && iteration.before().role() != Role.LEADER;
+        boolean isNew =
+                iteration.after().role() == Role.LEADER && iteration.before().role() != Role.LEADER;
         if (isNew && node.disk().hardState().term() < term) {
             throw violated("n" + node.number() + " leads term " + term + " with "
                     + node.disk().hardState() + " on disk");

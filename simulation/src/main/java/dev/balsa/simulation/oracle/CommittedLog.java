@@ -127,7 +127,9 @@ public final class CommittedLog implements ClusterObserver {
                             : RareState.FOLLOWER_COMMITTED_BEFORE_DURABLE);
         }
         long first = iteration.before().commitIndex() + 1;
-        if (node.isLeader() && has(first) && get(first).term() < iteration.after().term()) {
+        if (node.isLeader()
+                && has(first)
+                && get(first).term() < iteration.after().term()) {
             context.reached(RareState.OLD_TERM_ENTRY_COMMITTED);
         }
     }

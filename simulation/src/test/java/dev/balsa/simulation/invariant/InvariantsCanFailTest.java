@@ -96,7 +96,9 @@ class InvariantsCanFailTest {
     void i2LeaderWithoutAMajority() {
         OneVotePerTerm checker = new OneVotePerTerm();
         RaftStatus before = leader.status();
-        assertViolates("I2", () -> checker.onIteration(new Iteration(follower, following(before), leading(follower, 9), null)));
+        assertViolates(
+                "I2",
+                () -> checker.onIteration(new Iteration(follower, following(before), leading(follower, 9), null)));
         checker.onSend(leader, vote(follower, 9));
         checker.onIteration(new Iteration(follower, following(before), leading(follower, 9), null));
     }
@@ -161,8 +163,10 @@ class InvariantsCanFailTest {
         CommitMonotonic checker = new CommitMonotonic(committed);
         RaftStatus now = follower.status();
         checker.onIteration(new Iteration(follower, with(now, 6, 2), with(now, 6, 6), null));
-        assertViolates("I7", () -> checker.onIteration(new Iteration(follower, with(now, 6, 6), with(now, 6, 5), null)));
-        assertViolates("I7", () -> checker.onIteration(new Iteration(isolated, with(now, 6, 0), with(now, 6, 1), null)));
+        assertViolates(
+                "I7", () -> checker.onIteration(new Iteration(follower, with(now, 6, 6), with(now, 6, 5), null)));
+        assertViolates(
+                "I7", () -> checker.onIteration(new Iteration(isolated, with(now, 6, 0), with(now, 6, 1), null)));
     }
 
     @Test
@@ -179,7 +183,8 @@ class InvariantsCanFailTest {
         RaftStatus own = leading(leader, term);
         checker.onIteration(new Iteration(leader, with(own, 6, 2), with(own, 6, 6), null));
         RaftStatus next = leading(leader, term + 1);
-        assertViolates("I8", () -> checker.onIteration(new Iteration(leader, with(next, 6, 2), with(next, 6, 6), null)));
+        assertViolates(
+                "I8", () -> checker.onIteration(new Iteration(leader, with(next, 6, 2), with(next, 6, 6), null)));
     }
 
     @Test
@@ -217,7 +222,8 @@ class InvariantsCanFailTest {
     @Test
     void i12OffsetsWithAGap() {
         DenseOffsets checker = new DenseOffsets(committed);
-        checker.onIteration(iteration(leader, leader.status(), write(0, leader.log().get(3))));
+        checker.onIteration(
+                iteration(leader, leader.status(), write(0, leader.log().get(3))));
         Entry gap = entries.create(
                 leader.log().get(1), 3, 1, new SimEntryFactory.Records(9, 1, SimEntryFactory.HEADER_BYTES));
         assertViolates("I12", () -> checker.onIteration(iteration(leader, leader.status(), write(0, gap))));
@@ -231,9 +237,12 @@ class InvariantsCanFailTest {
         Configuration smaller = Configuration.ofVoters(List.of(leader.id(), follower.id()));
         Configuration alone = Configuration.ofVoters(List.of(isolated.id()));
         checker.onIteration(iteration(leader, now, write(0, configuration(7, now.term(), smaller))));
-        assertViolates("I14", () -> checker.onIteration(iteration(leader, now, write(0, configuration(7, now.term(), alone)))));
         assertViolates(
-                "I14", () -> checker.onIteration(iteration(leader, now, write(0, configuration(7, now.term() + 1, smaller)))));
+                "I14",
+                () -> checker.onIteration(iteration(leader, now, write(0, configuration(7, now.term(), alone)))));
+        assertViolates(
+                "I14",
+                () -> checker.onIteration(iteration(leader, now, write(0, configuration(7, now.term() + 1, smaller)))));
         assertViolates("I14", () -> checker.onIteration(iteration(leader, withConfiguration(now, smaller), write(0))));
     }
 

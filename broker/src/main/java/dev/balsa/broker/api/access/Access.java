@@ -1,16 +1,15 @@
 package dev.balsa.broker.api.access;
 
 import dev.balsa.broker.api.RequestContext;
-
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AuditLog;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.security.access.ResourceType;
 import dev.balsa.broker.security.access.SecurityImage;
-import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.TopicName;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +39,10 @@ public final class Access {
         return !isRestricted || security.allows(context.principal().name(), context.clientHost(), operation, resource);
     }
 
-    /** Returns null if the operation is allowed. Otherwise audits the denial and returns it; it does not reveal whether the resource exists. */
+    /**
+     * Returns null if the operation is allowed. Otherwise audits the denial and returns it; it does not reveal whether
+     * the resource exists.
+     */
     public @Nullable Failure denial(AclOperation operation, Resource resource) {
         return allows(operation, resource) ? null : deny(operation, resource, subject(resource));
     }
@@ -95,7 +97,9 @@ public final class Access {
         return allows(AclOperation.DESCRIBE, Resource.topic(name));
     }
 
-    /** Returns the resource whose CREATE right decides about a new topic: the right on the cluster covers all topics. */
+    /**
+     * Returns the resource whose CREATE right decides about a new topic: the right on the cluster covers all topics.
+     */
     public Resource creationResource(String topic) {
         return allows(AclOperation.CREATE, Resource.topic(topic)) || !allows(AclOperation.CREATE, Resource.CLUSTER)
                 ? Resource.topic(topic)

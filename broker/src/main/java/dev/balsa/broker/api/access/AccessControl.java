@@ -1,17 +1,8 @@
 package dev.balsa.broker.api.access;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Futures;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.AuditLog;
-import dev.balsa.broker.security.access.Principal;
-import dev.balsa.broker.security.access.Resource;
-import dev.balsa.broker.security.access.ScramCredential;
-import dev.balsa.broker.security.access.ScramMechanism;
-import dev.balsa.broker.security.access.ScramUser;
-import dev.balsa.broker.security.access.SecurityImage;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
@@ -20,6 +11,14 @@ import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataListener;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.AuditLog;
+import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.security.access.ScramCredential;
+import dev.balsa.broker.security.access.ScramMechanism;
+import dev.balsa.broker.security.access.ScramUser;
+import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -35,11 +34,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authorizes requests against this broker's metadata image, and ends waiting requests that lose their access. Every API method starts
- * with {@link #of}, so front ends only authenticate. Thread-safe.
+ * Authorizes requests against this broker's metadata image, and ends waiting requests that lose their access. Every API
+ * method starts with {@link #of}, so front ends only authenticate. Thread-safe.
  */
 public final class AccessControl implements MetadataListener {
-    /** After this time, a restarted broker that finds no controller serves from the image that it has, as a running one would. */
+    /**
+     * After this time, a restarted broker that finds no controller serves from the image that it has, as a running one
+     * would.
+     */
     private static final long MAX_CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
@@ -90,7 +92,9 @@ public final class AccessControl implements MetadataListener {
         return settings.isEnabled();
     }
 
-    /** False while a restarted broker catches up, since the image that it has stored may lack the latest revocations. */
+    /**
+     * False while a restarted broker catches up, since the image that it has stored may lack the latest revocations.
+     */
     public boolean isLoaded() {
         if (!isLoaded && (isCaughtUp.getAsBoolean() || clock.nanos() - startedNanos >= MAX_CATCH_UP_NANOS)) {
             isLoaded = true;
@@ -160,8 +164,8 @@ public final class AccessControl implements MetadataListener {
     }
 
     /**
-     * Returns the user's principal, or null if the name or the password is wrong. Takes milliseconds in every case, so never call it
-     * on an event loop.
+     * Returns the user's principal, or null if the name or the password is wrong. Takes milliseconds in every case, so
+     * never call it on an event loop.
      *
      * @throws FailureException {@code NO_LEADER} while a restarted broker catches up
      */

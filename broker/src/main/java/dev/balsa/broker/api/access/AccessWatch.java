@@ -24,7 +24,10 @@ public final class AccessWatch {
         this.onRevoked = onRevoked;
     }
 
-    /** Repeats the check if users or ACLs have changed, and reports a revocation unless the watch is closed. Otherwise it is cheap. */
+    /**
+     * Repeats the check if users or ACLs have changed, and reports a revocation unless the watch is closed. Otherwise
+     * it is cheap.
+     */
     public boolean isRevoked() {
         Access last = verified;
         if (!isRevoked && last.isRevocable() && !last.security().isSameAs(control.current())) {

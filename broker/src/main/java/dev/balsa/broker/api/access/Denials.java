@@ -10,7 +10,10 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the allowed items of a request whose items succeed or fail independently. A list of denials has one element per item. */
+/**
+ * Serves the allowed items of a request whose items succeed or fail independently. A list of denials has one element
+ * per item.
+ */
 public final class Denials {
     private Denials() {}
 

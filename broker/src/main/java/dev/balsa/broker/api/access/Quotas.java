@@ -1,9 +1,8 @@
 package dev.balsa.broker.api.access;
 
 import dev.balsa.broker.api.RequestContext;
-
-import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.security.access.Quota;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.HashMap;
 import java.util.Map;
@@ -11,8 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Meters the record bytes of each principal at the partitions that this broker leads, with a token bucket per direction. Bytes are charged
- * after the fact; the principal's next request then waits until its rate has paid for them. Thread-safe.
+ * Meters the record bytes of each principal at the partitions that this broker leads, with a token bucket per
+ * direction. Bytes are charged after the fact; the principal's next request then waits until its rate has paid for
+ * them. Thread-safe.
  */
 public final class Quotas {
     private static final double NANOS_PER_SECOND = 1e9;
@@ -32,7 +32,10 @@ public final class Quotas {
 
     private record Key(String principal, Quota.Direction direction) {}
 
-    /** Totals rather than a balance, so that a waiting request is not delayed by later ones. Guarded by the enclosing instance. */
+    /**
+     * Totals rather than a balance, so that a waiting request is not delayed by later ones. Guarded by the enclosing
+     * instance.
+     */
     private final class Bucket {
         private long chargedBytes;
         private double paidBytes = Double.POSITIVE_INFINITY;
@@ -122,8 +125,8 @@ public final class Quotas {
         }
 
         /**
-         * Completes with true once the bytes charged so far are paid for, and with false after the timeout or a cancellation. The future is
-         * already complete if the principal is within its quota.
+         * Completes with true once the bytes charged so far are paid for, and with false after the timeout or a
+         * cancellation. The future is already complete if the principal is within its quota.
          */
         public CompletableFuture<Boolean> awaitPaid(long timeoutNanos) {
             if (rateOf(key) == 0) {

@@ -2,15 +2,14 @@ package dev.balsa.broker.api.admin;
 
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
-import dev.balsa.broker.replication.leadership.ElectionHistory;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.replication.leadership.ElectionHistory;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,16 +1,13 @@
 package dev.balsa.broker.api.admin;
 
-import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.api.routing.TopicVisibility;
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
-import dev.balsa.broker.api.Futures;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.api.routing.TopicVisibility;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.ErrorReason;
@@ -24,6 +21,8 @@ import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.metadata.TopicOption;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -70,6 +69,7 @@ public final class AdminApi {
         this.propagation = propagation;
         this.defaults = defaults;
     }
+
     /** @param awaitLeaders wait up to 10 s for all partitions to elect leaders; succeeds even if they do not */
     public CompletableFuture<CommandResult.TopicChanged> createTopic(
             RequestContext context, ControllerCommand.CreateTopic command, boolean awaitLeaders) {
@@ -95,6 +95,7 @@ public final class AdminApi {
         }
         return new CommandResult.TopicChanged(created.topic(), warnings);
     }
+
     /**
      * Waits up to 2 s for this broker to learn of a topic and its leaders, and returns whether it did. A front end
      * calls this after forwarding a topic creation, since its client is about to use the topic here.
@@ -102,6 +103,7 @@ public final class AdminApi {
     public CompletableFuture<Boolean> awaitTopic(String name) {
         return visibility.awaitTopic(name);
     }
+
     /** @param awaitLeaders as for {@link #createTopic} */
     public CompletableFuture<TopicImage> addPartitions(
             RequestContext context, ControllerCommand.AddPartitions command, boolean awaitLeaders) {
@@ -112,6 +114,7 @@ public final class AdminApi {
                 Resource.topic(command.name()),
                 () -> changeTopic(context, command, awaitLeaders).thenApply(CommandResult.TopicChanged::topic));
     }
+
     /** Sets or resets configuration overrides, and returns the resulting topic. */
     public CompletableFuture<TopicImage> alterTopic(RequestContext context, ControllerCommand.AlterTopic command) {
         return accessControl.audited(
@@ -123,6 +126,7 @@ public final class AdminApi {
                         .thenCompose(_ -> changeTopic(context, command, false))
                         .thenApply(CommandResult.TopicChanged::topic));
     }
+
     /**
      * Completes when the deletion is committed and the live brokers have applied it, or 2 s later. Until a broker has,
      * it may acknowledge writes to the topic. Brokers remove their replicas afterwards.
@@ -137,6 +141,7 @@ public final class AdminApi {
                         .submit(context, new ControllerCommand.DeleteTopic(name), context.timeoutNanos())
                         .thenCompose(_ -> propagation.await(context.timeoutNanos())));
     }
+
     /**
      * Fails with {@code UNKNOWN_TOPIC} if the topic does not exist.
      *
@@ -157,6 +162,7 @@ public final class AdminApi {
                     : CompletableFuture.completedFuture(topic);
         });
     }
+
     /** Like a stale {@link #describeTopic}, for a front end that reveals only the topic's options. */
     public TopicImage describeConfigs(RequestContext context, String name) throws FailureException {
         accessControl.of(context).require(AclOperation.DESCRIBE_CONFIGS, Resource.topic(name));
@@ -177,6 +183,7 @@ public final class AdminApi {
     public Map<String, String> defaultConfigs(TopicImage topic) {
         return defaults.defaultsFor(topic.configs());
     }
+
     /**
      * @param pageSize capped at 1,000, which is also the default for 0
      * @param pageToken {@link TopicPage#nextPageToken} of the previous page; empty for the first page
@@ -202,6 +209,7 @@ public final class AdminApi {
                             topics.subList(0, size), topics.get(size - 1).name());
         });
     }
+
     /** Records a partition's target assignment. The partition's leader moves the replicas afterwards. */
     public CompletableFuture<PartitionImage> reassignPartition(
             RequestContext context, ControllerCommand.ReassignPartition command) {
@@ -214,6 +222,7 @@ public final class AdminApi {
                         .submit(context, command, context.timeoutNanos())
                         .thenApply(result -> ((CommandResult.ReassignmentAccepted) result).partition()));
     }
+
     /**
      * Transfers leadership and returns the new leader epoch. Served by the partition's leader.
      *
@@ -231,6 +240,7 @@ public final class AdminApi {
                         (_, replica, onValue, onFailure) ->
                                 replica.transferLeadership(toBroker, onValue::accept, onFailure)));
     }
+
     /** Deletes the records before an offset and returns the new log start offset. Served by the partition's leader. */
     public CompletableFuture<Long> deleteRecords(RequestContext context, PartitionId partition, long beforeOffset) {
         return accessControl.audited(

@@ -1,11 +1,8 @@
 package dev.balsa.broker.api.admin;
 
-import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.PartitionHealth;
@@ -14,6 +11,8 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.StoreStats;
@@ -79,10 +78,12 @@ public final class ClusterApi {
         this.coordinators = coordinators;
         this.logs = logs;
     }
+
     /** See {@link HealthChecker#checkCluster}. */
     public CompletableFuture<ClusterHealth> checkHealth(RequestContext context) {
         return accessControl.ifAllowed(context, AclOperation.DESCRIBE, Resource.CLUSTER, () -> health.checkCluster());
     }
+
     /** See {@link HealthChecker#checkTopic}. */
     public CompletableFuture<List<PartitionHealth>> describeReplication(RequestContext context, String topic) {
         return accessControl.ifAllowed(
@@ -91,6 +92,7 @@ public final class ClusterApi {
                 topic.isEmpty() ? Resource.CLUSTER : Resource.topic(topic),
                 () -> health.checkTopic(topic));
     }
+
     /** @param topic empty for all of this broker's replicas, including that of the metadata log */
     public CompletableFuture<List<Replica>> listReplicas(RequestContext context, String topic) {
         return accessControl.ifAllowed(context, AclOperation.DESCRIBE, Resource.CLUSTER, () -> listReplicas(topic));
@@ -115,6 +117,7 @@ public final class ClusterApi {
         accessControl.of(context).require(AclOperation.DESCRIBE, Resource.CLUSTER);
         return logs.stores().stream().map(ClusterApi::directory).toList();
     }
+
     /** Runs on the group's event loop. */
     private Replica status(RaftGroup group) {
         GroupDescriptor descriptor = group.log().descriptor();

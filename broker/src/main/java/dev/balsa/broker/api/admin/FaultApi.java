@@ -1,17 +1,16 @@
 package dev.balsa.broker.api.admin;
 
-import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.fault.ActiveFaults;
 import dev.balsa.broker.fault.Fault;
 import dev.balsa.broker.fault.Lease;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;

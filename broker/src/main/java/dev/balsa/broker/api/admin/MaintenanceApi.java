@@ -1,13 +1,10 @@
 package dev.balsa.broker.api.admin;
 
-import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.api.routing.LeaderLookup;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
+import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.api.routing.RedirectException;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.RecoveryOutcome;
 import dev.balsa.broker.controller.ControllerCommand;
@@ -15,6 +12,8 @@ import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +38,7 @@ public final class MaintenanceApi {
         this.recovery = recovery;
         this.lookup = lookup;
     }
+
     /** Reads the cluster's feature level linearizably. */
     public CompletableFuture<Features> describeFeatures(RequestContext context) {
         return accessControl.ifAllowed(
@@ -53,6 +53,7 @@ public final class MaintenanceApi {
                                         .filter(broker -> !image.fenced().contains(broker.replicaId()))
                                         .toList())));
     }
+
     /** Raises the cluster's feature level; see {@link ControllerCommand.RaiseFeatureLevel}. */
     public CompletableFuture<?> upgradeFeatures(RequestContext context, int level) {
         return accessControl.audited(
@@ -65,6 +66,7 @@ public final class MaintenanceApi {
                         new ControllerCommand.RaiseFeatureLevel(level),
                         context.timeoutNanos(CONTROLLER_TIMEOUT_MS)));
     }
+
     /** Runs one step of {@link ClusterRecovery#recover}, or redirects to a broker with newer metadata. */
     public CompletableFuture<RecoveryOutcome.Progress> recover(
             RequestContext context, boolean execute, Set<Integer> lostBrokers) {

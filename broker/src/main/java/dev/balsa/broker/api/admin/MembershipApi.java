@@ -1,13 +1,10 @@
 package dev.balsa.broker.api.admin;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.api.Futures;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.PartitionHealth;
 import dev.balsa.broker.controller.CommandResult;
@@ -21,6 +18,8 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ClusterMembership;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,9 +33,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Drains and decommissions brokers, changes controllers and moves replicas. Requests are served by the active controller unless noted. A change
- * completes when its goal is committed; {@code membership.proto} describes the effects and errors. A throttle is in bytes per second: 0 for none,
- * empty to keep the current one.
+ * Drains and decommissions brokers, changes controllers and moves replicas. Requests are served by the active
+ * controller unless noted. A change completes when its goal is committed; {@code membership.proto} describes the
+ * effects and errors. A throttle is in bytes per second: 0 for none, empty to keep the current one.
  */
 public final class MembershipApi {
 
@@ -54,7 +53,8 @@ public final class MembershipApi {
      * @param down ids of the registered brokers that send no heartbeats
      * @param replicationFactors by topic name, the factors that partitions have yet to reach
      * @param moves those in progress, then the planned ones
-     * @param percentCopied for moves in progress, if requested: the share of the leader's Raft indexes that the slowest new replica has reached
+     * @param percentCopied for moves in progress, if requested: the share of the leader's Raft indexes that the slowest
+     *     new replica has reached
      */
     public record Status(
             ClusterMembership goals,

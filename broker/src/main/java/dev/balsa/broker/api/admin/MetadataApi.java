@@ -1,14 +1,11 @@
 package dev.balsa.broker.api.admin;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.routing.KnownLeaders;
-import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.api.routing.TopicAutoCreation;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
@@ -18,6 +15,8 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,6 +63,7 @@ public final class MetadataApi {
         this.leaders = leaders;
         this.isAlive = isAlive;
     }
+
     /**
      * Creates the unknown ones of a producer's topics, if automatic creation is enabled.
      *
@@ -92,6 +92,7 @@ public final class MetadataApi {
             return permanent;
         });
     }
+
     /** @param topicNames the topics to include, skipping unknown ones; empty for all except internal topics */
     public View describe(RequestContext context, List<String> topicNames) throws FailureException {
         Access access = accessControl.of(context);
@@ -119,6 +120,7 @@ public final class MetadataApi {
                 topics.filter(topic -> access.mayDescribeTopic(topic.name())).toList(),
                 errors);
     }
+
     /** As {@link #describe}, without visiting any topic. */
     public View describeBrokers(RequestContext context) throws FailureException {
         return describe(context, List.of(""));

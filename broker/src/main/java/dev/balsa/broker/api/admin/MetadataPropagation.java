@@ -1,8 +1,7 @@
 package dev.balsa.broker.api.admin;
 
-import dev.balsa.broker.api.group.Peers;
 import dev.balsa.broker.api.Futures;
-
+import dev.balsa.broker.api.group.Peers;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.raft.runtime.MonotonicClock;

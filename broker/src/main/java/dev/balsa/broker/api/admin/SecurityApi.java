@@ -1,11 +1,14 @@
 package dev.balsa.broker.api.admin;
 
-import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
-import dev.balsa.broker.api.Futures;
-
+import dev.balsa.broker.controller.CommandResult;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.controller.SecurityRequest;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclFilter;
 import dev.balsa.broker.security.access.AclOperation;
@@ -16,10 +19,6 @@ import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.security.access.SecurityImage;
-import dev.balsa.broker.controller.CommandResult;
-import dev.balsa.broker.controller.ControllerCommand;
-import dev.balsa.broker.controller.SecurityRequest;
-import dev.balsa.broker.metadata.MetadataImage;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.OptionalLong;
@@ -31,8 +30,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Manages users, ACLs and quotas. Requests are served by the active controller, and reads are linearizable. A change completes once every
- * live broker enforces it, or 2 s after its commit at the latest, and needs feature level 5.
+ * Manages users, ACLs and quotas. Requests are served by the active controller, and reads are linearizable. A change
+ * completes once every live broker enforces it, or 2 s after its commit at the latest, and needs feature level 5.
  */
 public final class SecurityApi {
     private static final int PAGE_SIZE = 1_000;
@@ -84,7 +83,9 @@ public final class SecurityApi {
                 context, "AlterCredentials", AclOperation.ALTER, new SecurityRequest.AlterUser(name, set, remove));
     }
 
-    /** Deletes a user's credentials, but not the ACLs or the quota of its principal. Fails with {@code UNKNOWN_USER}. */
+    /**
+     * Deletes a user's credentials, but not the ACLs or the quota of its principal. Fails with {@code UNKNOWN_USER}.
+     */
     public CompletableFuture<?> deleteUser(RequestContext context, String name) {
         return change(
                 context,
@@ -110,7 +111,10 @@ public final class SecurityApi {
                 .thenApply(SecurityApi::acls);
     }
 
-    /** Like {@link #deleteAcls(RequestContext, List)}, for the filters of another protocol. It misses ACLs that are created meanwhile. */
+    /**
+     * Like {@link #deleteAcls(RequestContext, List)}, for the filters of another protocol. It misses ACLs that are
+     * created meanwhile.
+     */
     public CompletableFuture<List<Acl>> deleteMatchingAcls(RequestContext context, Predicate<Acl> isMatch) {
         return read(context, AclOperation.ALTER)
                 .thenComposeAsync(

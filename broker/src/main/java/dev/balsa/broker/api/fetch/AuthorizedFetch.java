@@ -1,26 +1,25 @@
 package dev.balsa.broker.api.fetch;
 
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.AccessWatch;
-import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.Denials;
-import dev.balsa.broker.api.Result;
-import dev.balsa.broker.api.Futures;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits a fetch to the topics that its principal may read. A fetch with a denied partition does not wait. One that loses access while it
- * waits starts over, and so reports the denial at once.
+ * Limits a fetch to the topics that its principal may read. A fetch with a denied partition does not wait. One that
+ * loses access while it waits starts over, and so reports the denial at once.
  */
 final class AuthorizedFetch {
     /** Serves a fetch that needs no further authorization. */

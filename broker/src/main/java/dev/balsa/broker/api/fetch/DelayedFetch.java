@@ -1,10 +1,9 @@
 package dev.balsa.broker.api.fetch;
 
-import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.Quotas;
-
+import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -203,6 +202,7 @@ final class DelayedFetch {
             partition.failure = FetchApi.responseMemoryExhausted();
         }
     }
+
     /** A waiting fetch holds no memory: it discards its batches and reads them again later. */
     private void awaitCommits(long missingBytes) {
         partitions.forEach(PartitionState::discardBatches);

@@ -1,21 +1,17 @@
 package dev.balsa.broker.api.fetch;
 
-import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.api.access.Quotas;
-import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.api.memory.FairExecutor;
-import dev.balsa.broker.api.routing.Forwarding;
-import dev.balsa.broker.api.access.Access;
-import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.access.AccessWatch;
-import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Quota;
-import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.access.AccessWatch;
+import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.api.memory.FairExecutor;
+import dev.balsa.broker.api.memory.MemoryAccount;
+import dev.balsa.broker.api.routing.Forwarding;
+import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
@@ -23,6 +19,9 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Quota;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,6 +69,7 @@ public final class FetchApi {
             this(id, offset, maxBytes, leaderEpoch, null);
         }
     }
+
     /**
      * @param partitions 1 to 20,000 different ones, read in order
      * @param maxWaitMs how long to wait for {@code minBytes}; up to 30,000
@@ -86,6 +86,7 @@ public final class FetchApi {
         public Request {
             maxBytes = maxBytes == 0 ? DEFAULT_BYTES : maxBytes;
         }
+
         /** The timeout of the whole request, including the long poll. */
         public long timeoutMs() {
             return maxWaitMs + GRACE_MS;
@@ -106,6 +107,7 @@ public final class FetchApi {
             Failures.checkDistinct(partitions.stream().map(Partition::id).toList());
         }
     }
+
     /** The offset to look up. */
     public enum OffsetKind {
         /** The log start offset. */
@@ -117,6 +119,7 @@ public final class FetchApi {
         /** The client chose none; fails with {@code INVALID_REQUEST}. */
         UNSPECIFIED
     }
+
     /**
      * @param timestampMs epoch milliseconds, for {@link OffsetKind#TIMESTAMP}
      * @param topicId the only topic of this name to search, or null for any
@@ -141,6 +144,7 @@ public final class FetchApi {
             return new FoundOffset(match.map(TimestampMatch::offset).orElse(-1L), match);
         }
     }
+
     /**
      * @param topicId the only topic of this name to read, or null for any
      * @param offset the first offset; if empty, the log start offset or, with {@code fromLatest}, the high watermark
@@ -157,11 +161,12 @@ public final class FetchApi {
     /** The front end's side of a subscription. Calls are never concurrent, and not on an event loop. */
     public interface Subscriber {
         /**
-         * Sends records, or if there are no batches a keep-alive with the next offset. The subscriber must release {@code records}.
+         * Sends records, or if there are no batches a keep-alive with the next offset. The subscriber must release
+         * {@code records}.
          *
          * @param fromOffset the first offset to send; the first batch may start before it
-         * @return the offset from which the subscription continues, at least that after the last record sent; {@code fromOffset}
-         *     if there was no memory to send any
+         * @return the offset from which the subscription continues, at least that after the last record sent;
+         *     {@code fromOffset} if there was no memory to send any
          * @throws FailureException to fail the stream
          */
         long send(FetchedRecords records, long fromOffset) throws FailureException;
@@ -187,6 +192,7 @@ public final class FetchApi {
         this.clock = clock;
         this.responses = new FairExecutor(executor);
     }
+
     /**
      * Fetches from the partitions that this broker leads, long polling if they hold too little. Cancelling the
      * request cancels the future.
@@ -287,6 +293,7 @@ public final class FetchApi {
                         subscriptions::decrementAndGet)
                 .start(request, onRevoked -> accessControl.watch(access, mayRead, onRevoked));
     }
+
     /**
      * @param queries 1 to 40,000
      * @param forwarding handles partitions led by other brokers; if null, they fail with {@code NOT_LEADER}
@@ -344,6 +351,7 @@ public final class FetchApi {
         context.onCancel(() -> timeLookups.purge(connection));
         return results;
     }
+
     /** The error for a failed {@link MemoryAccount#reserveResponse}. */
     public static Failure responseMemoryExhausted() {
         return Failures.throttled(

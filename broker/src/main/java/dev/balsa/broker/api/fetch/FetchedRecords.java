@@ -29,7 +29,8 @@ public final class FetchedRecords {
     /**
      * Wraps batches that another broker has read.
      *
-     * @param nextOffset the offset to fetch next; raised to the end of the last batch, since older brokers do not report it
+     * @param nextOffset the offset to fetch next; raised to the end of the last batch, since older brokers do not
+     *     report it
      */
     public static FetchedRecords of(List<ByteBuffer> batches, long nextOffset, OffsetBounds bounds) {
         return new FetchedRecords(new ReadOutcome.Found(
@@ -74,9 +75,10 @@ public final class FetchedRecords {
     public List<ByteBuffer> batches() {
         return found.batches();
     }
+
     /**
-     * Returns where aborted batches were omitted, in offset order. A front end whose clients learn their position from the
-     * batches alone must represent the gaps somehow.
+     * Returns where aborted batches were omitted, in offset order. A front end whose clients learn their position from
+     * the batches alone must represent the gaps somehow.
      *
      * @param fromOffset the offset that was requested
      */
@@ -122,6 +124,7 @@ public final class FetchedRecords {
     public int leaderEpoch() {
         return found.leaderEpoch();
     }
+
     /** Returns the buffers to their pool. Idempotent and thread-safe. */
     public void release() {
         if (released.compareAndSet(false, true)) {

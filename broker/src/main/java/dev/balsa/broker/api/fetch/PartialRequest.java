@@ -1,8 +1,7 @@
 package dev.balsa.broker.api.fetch;
 
-import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.RequestContext;
-
+import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.security.access.Principal;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,11 +1,10 @@
 package dev.balsa.broker.api.fetch;
 
-import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.api.access.AccessWatch;
-import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.ResponseStream;
+import dev.balsa.broker.api.access.AccessWatch;
 import dev.balsa.broker.api.access.Quotas;
-
+import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
@@ -195,6 +194,7 @@ final class PartitionSubscription implements CommitWaiter.Listener {
         waiter = next;
         replica.awaitCommit(next, beyondOffset, level);
     }
+
     /** The budget does not signal free memory, so this polls. */
     private void awaitMemory() {
         pause(MEMORY_RETRY_NANOS);

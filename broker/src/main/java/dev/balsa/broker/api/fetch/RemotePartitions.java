@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.fetch;
 
 import dev.balsa.broker.api.Result;
-
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import java.util.List;

@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.fetch;
 
 import dev.balsa.broker.api.Failures;
-
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.fetch.Isolation;
@@ -27,7 +26,9 @@ public final class TimeLookups {
     /** Enough to keep the threads that read segments busy. */
     static final int MAX_IN_FLIGHT = 2;
 
-    /** Exactly one callback is called. {@code isAbandoned} tells whether the request has timed out or been cancelled. */
+    /**
+     * Exactly one callback is called. {@code isAbandoned} tells whether the request has timed out or been cancelled.
+     */
     public record Lookup(
             PartitionReplica replica,
             long timestampMs,

@@ -1,11 +1,8 @@
 package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.RequestContext;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.host.CoordinatorReply;
 import dev.balsa.broker.coordinator.group.state.Group;
@@ -15,6 +12,8 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.Objects;
 import java.util.Optional;

@@ -1,15 +1,12 @@
 package dev.balsa.broker.api.group;
 
-import dev.balsa.broker.api.Timeouts;
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.api.access.Access;
-import dev.balsa.broker.api.routing.CoordinatorLocation;
 import dev.balsa.broker.api.Futures;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.Timeouts;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.routing.CoordinatorLocation;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.host.KnownTopics;
@@ -22,6 +19,8 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,6 +59,7 @@ public final class GroupApi {
             return group.isReconciled() ? STABLE : RECONCILING;
         }
     }
+
     /** @param sinceHeartbeatMs the time since each member's last heartbeat, by member id */
     public record Description(Group group, LeaderAddress coordinator, Map<String, Long> sinceHeartbeatMs) {
         /** The members, sorted by id. */
@@ -71,6 +71,7 @@ public final class GroupApi {
             return members;
         }
     }
+
     /**
      * @param states the states to include
      * @param pageSize capped at 1,000, which is also the default for 0
@@ -105,6 +106,7 @@ public final class GroupApi {
         this.peers = peers;
         this.clock = clock;
     }
+
     /** Resolves a topic id from an assignment. Returns an empty string if the topic has been deleted. */
     public String topicName(UUID topicId) {
         TopicCatalog.Topic topic = topics.catalog().byId(topicId);
@@ -142,6 +144,7 @@ public final class GroupApi {
         accessControl.of(context).require(AclOperation.DESCRIBE, Resource.group(group));
         return router.find(group);
     }
+
     /**
      * Joins the group or renews a session, and returns the member with its current assignment.
      *
@@ -197,6 +200,7 @@ public final class GroupApi {
     public static long heartbeatTimeoutMs(int maxWaitMs) {
         return Timeouts.DEFAULT_MS + Math.clamp(maxWaitMs, 0, MAX_WAIT_MS);
     }
+
     /** Removes a member. The cause is kept in the rebalance history, truncated to 249 characters. */
     public CompletableFuture<?> leave(RequestContext context, GroupRequest.Leave leave, int sizeBytes)
             throws FailureException {
@@ -205,6 +209,7 @@ public final class GroupApi {
                 leave.group(), leave.memberId(), leave.memberEpoch(), leave.keepPartitions(), truncate(leave.cause()));
         return router.submitInOrder(context, truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
     }
+
     /** Deletes an empty group and its offsets. Fails with {@code UNSTABLE_OFFSET} while it has pending offsets. */
     public CompletableFuture<?> delete(RequestContext context, String group) throws FailureException {
         accessControl.of(context).requireAndAudit("DeleteGroup", AclOperation.DELETE, Resource.group(group));
@@ -214,6 +219,7 @@ public final class GroupApi {
                 group.length(),
                 clock.nanos() + context.timeoutNanos());
     }
+
     /** Reads a group linearizably. Fails with {@code UNKNOWN_GROUP} if it does not exist. */
     public CompletableFuture<Description> describe(RequestContext context, String group) throws FailureException {
         Access access = accessControl.of(context);
@@ -226,6 +232,7 @@ public final class GroupApi {
                         router.leader(coordinator.partition()),
                         snapshot.heartbeatAgeMs())));
     }
+
     /**
      * Lists groups. Every coordinator returns its first groups after the page token, and these are merged by name.
      *

@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.Result;
-
 import dev.balsa.broker.coordinator.group.state.Member;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -48,6 +48,7 @@ public record GroupOffset(
         PartitionKey key = new PartitionKey(topic.id(), partition.partition());
         return new GroupOffset(partition, topic.id(), topics.committed(group, key));
     }
+
     /** Returns a mutable set of the partitions for which the group has offsets. */
     static Set<PartitionKey> committedKeys(Group group) {
         Set<PartitionKey> keys = new TreeSet<>();

@@ -1,10 +1,9 @@
 package dev.balsa.broker.api.group;
 
-import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.routing.CoordinatorRouter;
 import dev.balsa.broker.api.routing.InternalTopic;
-
+import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.coordinator.group.decide.GroupName;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.host.CoordinatorReply;
@@ -91,6 +90,7 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
                                 },
                                 executor));
     }
+
     /** Reads all groups of one partition of the group topic. */
     <T> CompletableFuture<T> readAll(int partition, long deadlineNanos, Function<GroupsState, T> reader) {
         return onReplica(partition, coordinator -> coordinator.read("", deadlineNanos))

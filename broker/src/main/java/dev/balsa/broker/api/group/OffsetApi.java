@@ -1,14 +1,11 @@
 package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.api.access.Access;
-import dev.balsa.broker.api.access.Denials;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.access.Denials;
 import dev.balsa.broker.coordinator.group.decide.GroupErrors;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
@@ -25,6 +22,8 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -76,6 +75,7 @@ public final class OffsetApi {
         this.wallClock = wallClock;
         this.clock = clock;
     }
+
     /**
      * @param sizeBytes the encoded size of the request, which counts against the coordinator's queue limit
      * @return one element per offset, in order: its error, or empty if it was committed
@@ -150,7 +150,10 @@ public final class OffsetApi {
         Failures.checkDistinct(partitions);
     }
 
-    /** @param error {@code UNSTABLE_OFFSET} or a denial, in which case {@code offset} has no committed offset; otherwise null */
+    /**
+     * @param error {@code UNSTABLE_OFFSET} or a denial, in which case {@code offset} has no committed offset; otherwise
+     *     null
+     */
     public record Fetched(GroupOffset offset, @Nullable Failure error) {}
 
     /**
@@ -260,6 +263,7 @@ public final class OffsetApi {
                     return errors;
                 });
     }
+
     /**
      * Resets the offsets of a group without members, creating the group if necessary. Fails with {@code
      * UNSTABLE_OFFSET} if one of them is pending in a transaction, as does {@link #delete}.
@@ -323,6 +327,7 @@ public final class OffsetApi {
                 .submit(new GroupRequest.SetOffsets(reset.group(), updates), sizeBytes, 0, deadlineNanos)
                 .thenApply(_ -> changes);
     }
+
     /**
      * Measures a group's lag. High watermarks are read after the committed offsets, so they are never the older of
      * the two. Fails with {@code UNKNOWN_GROUP} if the group does not exist.

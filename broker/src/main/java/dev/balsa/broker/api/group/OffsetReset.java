@@ -2,7 +2,6 @@ package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Result;
-
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;

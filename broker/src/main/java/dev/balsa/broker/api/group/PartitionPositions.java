@@ -1,10 +1,9 @@
 package dev.balsa.broker.api.group;
 
-import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.fetch.TimeLookups;
 import dev.balsa.broker.api.routing.Forwarding;
-import dev.balsa.broker.api.Result;
-
+import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -52,10 +51,12 @@ public final class PartitionPositions {
         this.wallClock = wallClock;
         this.clock = clock;
     }
+
     /** Returns one result per query, in order. Partitions led by other brokers fail with {@code NOT_LEADER}. */
     public CompletableFuture<List<Result<Position>>> findLocal(List<Query> queries, long timeoutNanos) {
         return fanOut(queries, null, timeoutNanos);
     }
+
     /** Returns one result per query, in order, asking other brokers where necessary. */
     public CompletableFuture<List<Result<Position>>> find(List<Query> queries, long deadlineNanos) {
         // Peers get a shorter timeout, so that a slow one fails only its own partitions.

@@ -2,7 +2,6 @@ package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
-
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.memory;
 
-
 /** The memory reserved by one request or stream, charged to its connection's shares. Thread-safe. */
 public final class MemoryAccount implements AutoCloseable {
     /** Calls that wait leave a part of the request budget to the others, however many of them there are. */
@@ -45,6 +44,7 @@ public final class MemoryAccount implements AutoCloseable {
     public ByteBudget.Share produceShare() {
         return shares.produce();
     }
+
     /** Reserves memory for fetched records. Returns false if the budget is exhausted or the account is closed. */
     public synchronized boolean reserveResponse(long bytes) {
         boolean reserved = !closed && memory.responses().tryAcquire(shares.responses(), bytes);
@@ -53,8 +53,8 @@ public final class MemoryAccount implements AutoCloseable {
     }
 
     /**
-     * Raises the reservation for fetched records to a total, if it is lower. The total counts as one acquisition, so that
-     * a connection without other responses can use all free memory.
+     * Raises the reservation for fetched records to a total, if it is lower. The total counts as one acquisition, so
+     * that a connection without other responses can use all free memory.
      */
     public synchronized boolean growResponseTo(long totalBytes) {
         long heldBytes = responseBytes;
@@ -87,6 +87,7 @@ public final class MemoryAccount implements AutoCloseable {
         requestBytes += reserved ? bytes : 0;
         return reserved;
     }
+
     /** Releases memory obtained from {@link #reserve}. */
     public synchronized void release(long bytes) {
         if (!closed) {
@@ -94,7 +95,11 @@ public final class MemoryAccount implements AutoCloseable {
             requestBytes -= bytes;
         }
     }
-    /** Sets an action that frees other state of the request. It runs at once if the account is closed, and must not block. */
+
+    /**
+     * Sets an action that frees other state of the request. It runs at once if the account is closed, and must not
+     * block.
+     */
     public synchronized void whenClosed(Runnable action) {
         onClose = action;
         if (closed) {

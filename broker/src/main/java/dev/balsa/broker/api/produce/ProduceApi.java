@@ -1,21 +1,17 @@
 package dev.balsa.broker.api.produce;
 
-import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.access.Quotas;
-import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.api.routing.Forwarding;
-import dev.balsa.broker.api.access.Access;
-import dev.balsa.broker.api.ResponseStream;
-import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.api.memory.ByteBudget;
+import dev.balsa.broker.api.routing.Forwarding;
+import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.routing.TopicAutoCreation;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Quota;
-import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -23,6 +19,9 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
 import dev.balsa.broker.partition.produce.WritePipeline;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Quota;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -39,7 +38,10 @@ public final class ProduceApi {
     private static final int MAX_WRITES = 4_096;
     private static final long MIN_TIMEOUT_NANOS = 1_000_000;
 
-    /** Delaying responses cannot slow down a client that does not wait for them, so beyond this delay its requests are rejected. */
+    /**
+     * Delaying responses cannot slow down a client that does not wait for them, so beyond this delay its requests are
+     * rejected.
+     */
     private static final long MAX_QUOTA_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
     /** Supplies a batch once its partition is known to be led by this broker. */
     public interface Payload {
@@ -49,6 +51,7 @@ public final class ProduceApi {
          */
         ByteBuffer batch(int maxBatchBytes) throws FailureException;
     }
+
     /**
      * One batch for one partition.
      *
@@ -74,12 +77,13 @@ public final class ProduceApi {
             return new Write(partition, charged, leaderEpoch, resumes, acceptsUnknownProducer);
         }
     }
+
     /**
      * @param writes 1 to 4,096; writes to the same partition are appended in order
      * @param timeoutMs 0 for the default
      * @param sizeBytes the decoded size of the request, charged to the produce budget
-     * @param transactionalId if not null, all batches must be transactional and {@code acks} must be all. Each partition
-     *     registers with the transaction coordinator before it appends the first batch of a transaction.
+     * @param transactionalId if not null, all batches must be transactional and {@code acks} must be all. Each
+     *     partition registers with the transaction coordinator before it appends the first batch of a transaction.
      */
     public record Request(
             List<Write> writes,
@@ -146,6 +150,7 @@ public final class ProduceApi {
         this.budget = budget;
         this.clock = clock;
     }
+
     /** Allocates an id for an idempotent producer, which starts at epoch 0. */
     public CompletableFuture<Long> initProducer(RequestContext context) {
         return Futures.attempt(() -> {
@@ -159,12 +164,15 @@ public final class ProduceApi {
             return id;
         });
     }
+
     /**
-     * Appends the batches, after creating unknown topics if that is enabled. Cancelling the request does not abort them. The response to a principal over its quota is delayed.
+     * Appends the batches, after creating unknown topics if that is enabled. Cancelling the request does not abort
+     * them. The response to a principal over its quota is delayed.
      *
      * @param forwarding handles partitions led by other brokers; if null, they fail with {@code NOT_LEADER}
      * @return one result per write, in order
-     * @throws FailureException {@code INVALID_REQUEST}, or {@code THROTTLED} if the produce budget is exhausted or the principal is far over its quota
+     * @throws FailureException {@code INVALID_REQUEST}, or {@code THROTTLED} if the produce budget is exhausted or the
+     *     principal is far over its quota
      */
     public CompletableFuture<List<Result<ProduceOutcome.Appended>>> produce(
             RequestContext context, Request request, @Nullable Forwarding<ProduceOutcome.Appended> forwarding)

@@ -1,15 +1,14 @@
 package dev.balsa.broker.api.produce;
 
-import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.api.ResponseStream;
-import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.memory.ByteBudget;
-
+import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
@@ -33,7 +32,8 @@ import org.slf4j.LoggerFactory;
  * <p>The session applies backpressure: it asks for the next request only while its in-flight bytes are below a
  * limit, the client reads its responses and its principal is within its quota. Unread responses retain no batches.
  *
- * <p>Requests are validated on the submitting thread, except for compressed batches. All mutable state is confined to a serial executor.
+ * <p>Requests are validated on the submitting thread, except for compressed batches. All mutable state is confined to a
+ * serial executor.
  */
 public final class ProduceSession {
     private static final Logger LOG = LoggerFactory.getLogger(ProduceSession.class);
@@ -54,6 +54,7 @@ public final class ProduceSession {
         /** Sends some or all results of one request. */
         void send(long correlationId, List<WriteResult> results);
     }
+
     /** @param index the position of the write in its request */
     public record WriteResult(int index, PartitionId partition, Result<ProduceOutcome.Appended> result) {}
     /** A request stays charged to the budget until all of its writes have completed. */
@@ -127,6 +128,7 @@ public final class ProduceSession {
         context.onCancel(this::cancel);
         requestWithinQuota();
     }
+
     /**
      * Submits the next request. Calls must not be concurrent. If this throws, the caller must {@link #abort} the
      * session.
@@ -166,10 +168,12 @@ public final class ProduceSession {
             flush();
         });
     }
+
     /** Fails the stream. In-flight writes continue, but their results are discarded. */
     public void abort(Throwable error) {
         serial.execute(() -> fail(error));
     }
+
     /** Signals that the client is gone. In-flight writes continue, but their results are discarded. */
     public void cancel() {
         serial.execute(() -> {
@@ -228,6 +232,7 @@ public final class ProduceSession {
         }
         maybeRequestNext();
     }
+
     /** Returns the partition's state, or null if the session cannot track another partition. */
     private @Nullable ResponseOrder<Response> track(PartitionId partition) {
         ResponseOrder<Response> order = partitions.get(partition);
@@ -245,6 +250,7 @@ public final class ProduceSession {
                 ? Failures.invalid("a stream can write to at most " + MAX_PARTITIONS + " partitions; open another one")
                 : Failures.throttled("this broker has no memory to track another partition of this stream" + REOPEN);
     }
+
     /** Flushes after the tasks already queued, so that writes that complete together share a response. */
     private void scheduleFlush() {
         if (!flushScheduled) {

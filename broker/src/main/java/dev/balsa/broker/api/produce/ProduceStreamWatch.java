@@ -3,12 +3,11 @@ package dev.balsa.broker.api.produce;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,8 +15,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Ends a produce stream whose principal loses its password, or the right to every topic that the stream has written to. A stream carries
- * the writes to many topics, so losing one of them only fails its writes. Calls must not be concurrent.
+ * Ends a produce stream whose principal loses its password, or the right to every topic that the stream has written to.
+ * A stream carries the writes to many topics, so losing one of them only fails its writes. Calls must not be
+ * concurrent.
  */
 public final class ProduceStreamWatch {
     /** A stream with more topics ends only with its password. */

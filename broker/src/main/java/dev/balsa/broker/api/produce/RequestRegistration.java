@@ -1,13 +1,12 @@
 package dev.balsa.broker.api.produce;
 
-import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.Futures;
-
+import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.broker.partition.PartitionReplica;
-import dev.balsa.broker.partition.produce.Registration;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.produce.Registration;
 import dev.balsa.raft.RaftGroupId;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -1,17 +1,15 @@
 package dev.balsa.broker.api.produce;
 
-import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.api.memory.FairExecutor;
-import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.api.access.Access;
-import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.Futures;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.RequestObserver;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.memory.FairExecutor;
+import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.TransactionRegistrar;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.BatchValidator;
@@ -22,7 +20,8 @@ import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.WallClock;
 import dev.balsa.broker.partition.produce.WritePipeline;
-import dev.balsa.broker.metadata.TransactionRegistrar;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.Executor;

@@ -1,8 +1,7 @@
 package dev.balsa.broker.api.routing;
 
-import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.RequestContext;
-
+import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.controller.CommandReply;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
@@ -33,11 +32,13 @@ public final class ControllerRouter {
         this.clock = clock;
     }
 
-    public CompletableFuture<CommandResult> submit(RequestContext client, ControllerCommand command, long timeoutNanos) {
+    public CompletableFuture<CommandResult> submit(
+            RequestContext client, ControllerCommand command, long timeoutNanos) {
         ControllerCommand conditional = AccessControl.onBehalfOf(client.principal(), command);
         return route(() -> controller.submit(conditional, clock.nanos() + timeoutNanos))
                 .thenApply(CommandReply::result);
     }
+
     /** Reads the metadata linearizably. */
     public CompletableFuture<MetadataImage> read(long timeoutNanos) {
         return route(() -> controller.read(clock.nanos() + timeoutNanos));

@@ -2,7 +2,6 @@ package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
-
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.CoordinatorRegistry;
 import dev.balsa.broker.error.ErrorReason;
@@ -60,7 +59,8 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
     }
 
     /** Runs the action if this broker coordinates the key. */
-    public final <T> CompletableFuture<T> route(String key, Function<C, CompletableFuture<T>> action) throws FailureException {
+    public final <T> CompletableFuture<T> route(String key, Function<C, CompletableFuture<T>> action)
+            throws FailureException {
         return locate(key).thenCompose(location -> {
             LeaderAddress leader = location.leader();
             C coordinator = coordinators.find(location.partition());

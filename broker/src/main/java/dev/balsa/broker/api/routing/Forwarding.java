@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.api.Result;
-
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

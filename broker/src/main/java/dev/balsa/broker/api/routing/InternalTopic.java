@@ -2,7 +2,6 @@ package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
-
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicImage;

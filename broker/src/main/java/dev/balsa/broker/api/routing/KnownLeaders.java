@@ -1,7 +1,5 @@
 package dev.balsa.broker.api.routing;
 
-import dev.balsa.broker.replication.leadership.Leadership;
-import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -9,6 +7,8 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.replication.leadership.Leadership;
+import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.raft.RaftGroupId;
 import java.util.List;
 import java.util.function.Consumer;

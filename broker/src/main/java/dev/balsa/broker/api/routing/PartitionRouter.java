@@ -1,10 +1,9 @@
 package dev.balsa.broker.api.routing;
 
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestObserver;
-
+import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -37,6 +36,7 @@ public final class PartitionRouter {
 
         record Unavailable(Failure failure) implements Target {}
     }
+
     /** Serves one item of a request on the local replica, and calls exactly one of the callbacks. */
     interface LocalHandler<Q, T> {
         void handle(Q item, PartitionReplica replica, Consumer<T> onValue, Consumer<Failure> onFailure);
@@ -91,6 +91,7 @@ public final class PartitionRouter {
             case Target.Unavailable(Failure failure) -> throw failure.toException();
         };
     }
+
     /**
      * Serves the local items of a request in order on the calling thread, and forwards the others with one request
      * per leader.
@@ -147,6 +148,7 @@ public final class PartitionRouter {
         }
         return Futures.all(results);
     }
+
     /** Serves a request for a single partition if it is routed to this broker. */
     public <T> CompletableFuture<T> serve(PartitionId partition, LocalHandler<PartitionId, T> local) {
         CompletableFuture<T> result = new CompletableFuture<>();
@@ -189,6 +191,7 @@ public final class PartitionRouter {
     public Failure withEndpoint(Failure failure) {
         return lookup.withEndpoint(failure);
     }
+
     /** The local replica learns of a new term before the leadership table does. */
     private LeaderAddress latestLeader(LeaderLookup.Route.Known known, @Nullable PartitionReplica replica) {
         if (replica == null || !replica.group().equals(known.group())) {

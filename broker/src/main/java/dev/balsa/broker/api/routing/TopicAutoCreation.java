@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.api.access.Access;
-
 import dev.balsa.broker.error.Failure;
 import java.util.Collection;
 import java.util.Map;

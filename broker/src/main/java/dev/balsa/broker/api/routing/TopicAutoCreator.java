@@ -1,9 +1,8 @@
 package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.Futures;
-
+import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;

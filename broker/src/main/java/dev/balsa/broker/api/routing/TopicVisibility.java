@@ -27,12 +27,14 @@ public final class TopicVisibility {
         this.scheduler = scheduler;
         this.clock = clock;
     }
+
     /**
      * Completes with true once every partition has a leader. A timeout yields false and no error: the topic exists.
      */
     public CompletableFuture<Boolean> awaitLeaders(TopicImage topic, long timeoutNanos) {
         return await(() -> hasLeaders(topic), Math.min(timeoutNanos, ELECTION_WAIT_NANOS));
     }
+
     /** Completes with true once this broker knows the topic and its leaders, or with false after a short timeout. */
     public CompletableFuture<Boolean> awaitTopic(String name) {
         return await(() -> hasLeaders(metadata.image().topic(name)), PROPAGATION_WAIT_NANOS);

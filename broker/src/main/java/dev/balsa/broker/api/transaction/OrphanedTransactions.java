@@ -1,16 +1,15 @@
 package dev.balsa.broker.api.transaction;
 
 import dev.balsa.broker.api.Futures;
-
 import dev.balsa.broker.api.transaction.UnfinishedTransactions.Unfinished;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.GroupCoordinator;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.ProducerEpoch;
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.producerstate.OpenTransaction;
-import dev.balsa.broker.metadata.ProducerEpoch;
-import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,14 +1,11 @@
 package dev.balsa.broker.api.transaction;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.api.access.Access;
-import dev.balsa.broker.api.routing.CoordinatorLocation;
-import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Futures;
-
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.routing.CoordinatorLocation;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionReply;
@@ -24,6 +21,8 @@ import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.nio.charset.StandardCharsets;

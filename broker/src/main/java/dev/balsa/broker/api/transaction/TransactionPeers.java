@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.transaction;
 
 import dev.balsa.broker.api.RequestContext;
-
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TransactionIdentity;

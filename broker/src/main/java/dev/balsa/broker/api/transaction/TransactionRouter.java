@@ -1,11 +1,10 @@
 package dev.balsa.broker.api.transaction;
 
 import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.api.produce.ProducerIds;
 import dev.balsa.broker.api.routing.CoordinatorRouter;
 import dev.balsa.broker.api.routing.InternalTopic;
-
+import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinator;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionReply;

@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.transaction;
 
 import dev.balsa.broker.api.Failures;
-
 import dev.balsa.broker.coordinator.transaction.WriteRequestId;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;

@@ -2,7 +2,6 @@ package dev.balsa.broker.api.transaction;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
-
 import dev.balsa.broker.coordinator.transaction.TransactionalId;
 import dev.balsa.broker.coordinator.transaction.TransactionsState;
 import dev.balsa.broker.metadata.ProducerEpoch;

@@ -1,7 +1,6 @@
 package dev.balsa.broker.api.transaction;
 
 import dev.balsa.broker.api.Futures;
-
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinator;
 import dev.balsa.broker.coordinator.transaction.TransactionReply;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;

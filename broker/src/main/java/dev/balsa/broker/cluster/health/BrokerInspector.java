@@ -1,9 +1,9 @@
 package dev.balsa.broker.cluster.health;
 
-import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.raft.RaftGroupId;

@@ -59,7 +59,8 @@ public record BrokerReport(
      *     {@link #UNKNOWN} on releases that do not report it
      * @param waiting it leads a coordinator partition, but does not serve requests yet
      * @param haltReason null unless the replica has halted
-     * @param progress on a leader, all replicas including itself; empty on followers and on releases that do not report progress
+     * @param progress on a leader, all replicas including itself; empty on followers and on releases that do not report
+     *     progress
      */
     public record Replica(
             boolean leader,
@@ -78,7 +79,8 @@ public record BrokerReport(
      *
      * @param responding the leader received a response from it after the check started
      * @param caughtUp it is responding and has durably stored the leader's log as of the start of the check
-     * @param lastContactMs milliseconds since its last response; {@link #UNKNOWN} if it has acknowledged nothing in this term
+     * @param lastContactMs milliseconds since its last response; {@link #UNKNOWN} if it has acknowledged nothing in
+     *     this term
      */
     public record Progress(
             ReplicaId replica,

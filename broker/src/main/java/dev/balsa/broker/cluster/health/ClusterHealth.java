@@ -26,7 +26,8 @@ public record ClusterHealth(
      * One registered broker.
      *
      * @param alive it responded to this check
-     * @param lastContactMs 0 if alive, otherwise milliseconds since a leader heard from it, or {@link BrokerReport#UNKNOWN}
+     * @param lastContactMs 0 if alive, otherwise milliseconds since a leader heard from it, or
+     *     {@link BrokerReport#UNKNOWN}
      * @param leaders the number of partitions that it leads
      * @param replicas the number of partitions with a replica on it
      */

@@ -55,7 +55,9 @@ final class PartitionEvidence {
         return report == null ? NONE : report.replicas().getOrDefault(group, NONE);
     }
 
-    /** During a rolling upgrade the leader may not report progress; each replica's own commit index substitutes for it. */
+    /**
+     * During a rolling upgrade the leader may not report progress; each replica's own commit index substitutes for it.
+     */
     private Progress selfReported(ReplicaId replica) {
         BrokerReport.Replica own = hosted(replica.brokerId());
         boolean follows = own.term() == newest.term();

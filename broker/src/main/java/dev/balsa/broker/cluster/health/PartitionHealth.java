@@ -9,7 +9,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replication state of one partition, or of the metadata log. Numbers that are not known are {@link BrokerReport#UNKNOWN}.
+ * The replication state of one partition, or of the metadata log. Numbers that are not known are
+ * {@link BrokerReport#UNKNOWN}.
  *
  * @param leaderId the reachable leader that is in contact with a majority of the voters
  * @param availability whether it serves requests, and if not, why

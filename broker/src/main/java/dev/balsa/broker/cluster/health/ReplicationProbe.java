@@ -11,8 +11,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one Raft group during one health check. The target is the end of the leader's log when the check starts: a fixed target
- * covers every acknowledged write, yet followers reach it under any load that they keep up with. Confined to the group's event loop.
+ * Follows one Raft group during one health check. The target is the end of the leader's log when the check starts: a
+ * fixed target covers every acknowledged write, yet followers reach it under any load that they keep up with. Confined
+ * to the group's event loop.
  */
 final class ReplicationProbe {
     private final long tickMs;
@@ -23,7 +24,9 @@ final class ReplicationProbe {
         this.tickMs = tickMs;
     }
 
-    /** Returns the progress of all replicas since the first sample, or an empty list if this replica is not the leader. */
+    /**
+     * Returns the progress of all replicas since the first sample, or an empty list if this replica is not the leader.
+     */
     List<BrokerReport.Progress> sample(RaftStatus status, List<PeerStatus> peers) {
         if (status.role() != Role.LEADER) {
             return List.of();

@@ -23,9 +23,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Coordinates a recovery. Each call inspects all brokers and takes the first step that is still missing: fence the lost directories on
- * every broker, restore the controller quorum, record the fence in the metadata log, record where the partitions
- * continue, restore them. It keeps no state, so any broker can continue after a crash. Thread-safe and non-blocking.
+ * Coordinates a recovery. Each call inspects all brokers and takes the first step that is still missing: fence the lost
+ * directories on every broker, restore the controller quorum, record the fence in the metadata log, record where the
+ * partitions continue, restore them. It keeps no state, so any broker can continue after a crash. Thread-safe and
+ * non-blocking.
  */
 public final class ClusterRecovery {
     private static final long COMMAND_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);

@@ -58,8 +58,8 @@ public final class LocalRecovery {
         // In this order, so that the reported logs are no older than the reported fence.
         return fenced().thenCompose(fenced -> host.inspect()
                 .thenCompose(this::survivors)
-                .thenApply(survivors ->
-                        new BrokerInspection(self, metadata.image().version(), true, fenced, survivors)));
+                .thenApply(
+                        survivors -> new BrokerInspection(self, metadata.image().version(), true, fenced, survivors)));
     }
 
     /** Completes once the directories are durably fenced. Fails if this broker is not the recipient. */
@@ -93,7 +93,8 @@ public final class LocalRecovery {
 
     private CompletableFuture<?> force(RecoveryStep.Force step, List<ReplicaId> fenced) {
         // A transaction coordinator learns from the metadata that it may have been rolled back. The step is repeated.
-        if (!step.group().equals(RaftGroupId.METADATA) && !metadata.image().fenced().containsAll(fenced)) {
+        if (!step.group().equals(RaftGroupId.METADATA)
+                && !metadata.image().fenced().containsAll(fenced)) {
             return CompletableFuture.completedFuture(null);
         }
         if (step.restartIndex() > 0) {
@@ -136,7 +137,10 @@ public final class LocalRecovery {
         return fence.extend(metadata.image().fenced());
     }
 
-    /** Precedes the election, so the new controller neither registers a lost directory nor allocates an id a second time. */
+    /**
+     * Precedes the election, so the new controller neither registers a lost directory nor allocates an id a second
+     * time.
+     */
     private Proposal fenceRecord(List<ReplicaId> fenced) {
         List<MetadataRecord> records = new MetadataRecord.DirectoriesFenced(fenced).withFeatureLevel();
         long nowMs = wallClock.millis();

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Calls the {@link LocalRecovery} of any broker, this one included. Thread-safe; every call completes within a few seconds. */
+/**
+ * Calls the {@link LocalRecovery} of any broker, this one included. Thread-safe; every call completes within a few
+ * seconds.
+ */
 public interface RecoveryPeers {
     /** Completes with an empty result if the broker is unreachable, and fails if it responds with an error. */
     CompletableFuture<Optional<BrokerInspection>> inspect(int brokerId);

@@ -26,13 +26,16 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Decides from one round of inspections which groups have lost their majority and how to restore them. Deterministic, so that a repeated
- * or concurrent recovery picks the same replicas.
+ * Decides from one round of inspections which groups have lost their majority and how to restore them. Deterministic,
+ * so that a repeated or concurrent recovery picks the same replicas.
  */
 final class RecoveryPlanner {
     static final PartitionId METADATA = new PartitionId(MetadataGroup.TOPIC, 0);
 
-    /** Exceeds the number of elections that the lost voters may have held unseen: clients ignore leaders with a lower epoch. */
+    /**
+     * Exceeds the number of elections that the lost voters may have held unseen: clients ignore leaders with a lower
+     * epoch.
+     */
     private static final int TERM_GAP = 1 << 16;
 
     private final MetadataImage image;
@@ -87,7 +90,9 @@ final class RecoveryPlanner {
                 .toList();
     }
 
-    /** Whether a sole voter has yet to commit in its term, in which case its forced configuration may not be durable. */
+    /**
+     * Whether a sole voter has yet to commit in its term, in which case its forced configuration may not be durable.
+     */
     boolean isElectionPending() {
         return survivors.values().stream()
                 .flatMap(List::stream)
@@ -171,7 +176,10 @@ final class RecoveryPlanner {
                 .orElse(bestLog);
     }
 
-    /** Brokers are inspected at different times, so the log of an active leader may appear shorter than those of its followers. */
+    /**
+     * Brokers are inspected at different times, so the log of an active leader may appear shorter than those of its
+     * followers.
+     */
     private boolean canLead(Survivor candidate, List<Survivor> replicas) {
         List<ReplicaId> supporters = new ArrayList<>(candidate.voters());
         supporters.removeIf(voter -> !isLive(voter));
@@ -207,7 +215,10 @@ final class RecoveryPlanner {
         return Optional.of(new LostGroup(name, lostVoters, null, step));
     }
 
-    /** Keeps lost brokers in the assignment if too few are left, so the replication factor returns with their replacements. */
+    /**
+     * Keeps lost brokers in the assignment if too few are left, so the replication factor returns with their
+     * replacements.
+     */
     private RecoveryStep reassign(PartitionImage partition) {
         List<Integer> brokers = image.brokers().values().stream()
                 .filter(broker -> !broker.controllerOnly() && live.containsKey(broker.id()))

@@ -1,10 +1,10 @@
 package dev.balsa.broker.cluster.replica;
 
-import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.log.segment.CorruptRange;

@@ -73,7 +73,8 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
 
     public ReplicaLifecycle(LifecycleDependencies dependencies) {
         this.dependencies = dependencies;
-        this.partitions = new PartitionFactory(dependencies.replicas(), dependencies.partitionSettings(), dependencies.producers());
+        this.partitions = new PartitionFactory(
+                dependencies.replicas(), dependencies.partitionSettings(), dependencies.producers());
     }
 
     /**

@@ -41,8 +41,8 @@ public final class MetadataBarrier {
     }
 
     /**
-     * Completes with true once the local image has every change that was acknowledged before this call, or with false if that
-     * cannot be confirmed within a few seconds.
+     * Completes with true once the local image has every change that was acknowledged before this call, or with false
+     * if that cannot be confirmed within a few seconds.
      */
     public synchronized CompletableFuture<Boolean> await() {
         if (next == null) {

@@ -51,8 +51,8 @@ final class TransactionDecider {
     }
 
     /**
-     * @param retiresProducerId a new owner gets the spare producer id, because a forced recovery may have lost epochs of
-     *     the current one that participants have already fenced
+     * @param retiresProducerId a new owner gets the spare producer id, because a forced recovery may have lost epochs
+     *     of the current one that participants have already fenced
      */
     TransactionReply decide(TransactionRequest request, OptionalLong spare, boolean retiresProducerId)
             throws FailureException {

@@ -1,7 +1,7 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.coordinator.Coordinator;
+import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;

@@ -70,7 +70,9 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
                 String name = command.request.transactionalId();
                 TransactionalId before = decider.state().find(name);
                 boolean retiresProducerId = before != null
-                        && dependencies.predatesRecovery().test(before.producer().producerId());
+                        && dependencies
+                                .predatesRecovery()
+                                .test(before.producer().producerId());
                 TransactionReply reply = decider.decide(command.request, command.spareProducerId, retiresProducerId);
                 TransactionalId after = decider.state().find(name);
                 Optional<TransactionalId.Outcome> outcome = outcome(command.request, before, after);

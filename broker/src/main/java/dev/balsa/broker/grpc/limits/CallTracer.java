@@ -60,12 +60,14 @@ public final class CallTracer extends ServerStreamTracer {
         }
         return account;
     }
+
     /** Records whether the broker is waiting for the client. Repeated calls keep the original start time. */
     public void setStalled(boolean stalled) {
         if (stalled == (waitingSinceNanos == NOT_WAITING)) {
             waitingSinceNanos = stalled ? connections.nowNanos() : NOT_WAITING;
         }
     }
+
     /** Whether the client has failed to read, or to send the request of a unary call, for the timeout. */
     boolean isStalled(long nowNanos, long timeoutNanos) {
         long since = waitingSinceNanos;

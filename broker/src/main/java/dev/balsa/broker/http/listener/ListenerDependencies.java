@@ -1,8 +1,8 @@
 package dev.balsa.broker.http.listener;
 
 import dev.balsa.broker.api.BrokerApi;
-import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.RequestObserver;
+import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.broker.security.BrokerSecurity;
 import java.net.InetSocketAddress;

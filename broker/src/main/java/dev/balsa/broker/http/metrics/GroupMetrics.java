@@ -1,7 +1,7 @@
 package dev.balsa.broker.http.metrics;
 
-import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.GroupCoordinator;
 import dev.balsa.broker.coordinator.group.state.Group;

@@ -3,7 +3,8 @@ package dev.balsa.broker.partition.common;
 /**
  * Limits of one partition.
  *
- * @param maxBatchBytes the largest batch that the journal holds, whatever the topic allows; at most {@link #MAX_BATCH_BYTES_CAP}
+ * @param maxBatchBytes the largest batch that the journal holds, whatever the topic allows; at most
+ *     {@link #MAX_BATCH_BYTES_CAP}
  * @param maxQueuedBytes bytes waiting to be proposed; further produces are throttled
  * @param maxUncommittedBytes uncommitted bytes appended by this leader; further batches queue. Below Raft's limit,
  *     which only an inherited tail can then exceed

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Determines what the cleaner has to do for one replica, and remembers failures. Cleaner thread only, except for the getters. */
+/**
+ * Determines what the cleaner has to do for one replica, and remembers failures. Cleaner thread only, except for the
+ * getters.
+ */
 final class CleanerWork {
     private static final Logger LOG = LoggerFactory.getLogger(CleanerWork.class);
     private static final long FIRST_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * One pass of the cleaner over one replica, in bounded steps. It reads the dirty range to learn its keys, rewrites the
  * compacted files that lose records, and appends the surviving records of the segments.
  *
- * <p>The pass commits after each file, so it needs little free space. That is safe because it proceeds in offset order, and
- * removes only records whose successor stays or tombstones whose values an earlier pass has removed. The clean offset advances
- * last. Not thread-safe.
+ * <p>The pass commits after each file, so it needs little free space. That is safe because it proceeds in offset order,
+ * and removes only records whose successor stays or tombstones whose values an earlier pass has removed. The clean
+ * offset advances last. Not thread-safe.
  */
 final class CleaningPass implements AutoCloseable {
     private static final int READ_BYTES = 256 << 10;
@@ -245,8 +245,8 @@ final class CleaningPass implements AutoCloseable {
     }
 
     /**
-     * Visits the batches of one read that begin below the end offset, except aborted ones, and advances {@link #offset} past
-     * them.
+     * Visits the batches of one read that begin below the end offset, except aborted ones, and advances {@link #offset}
+     * past them.
      *
      * @return false if the visitor stopped
      */

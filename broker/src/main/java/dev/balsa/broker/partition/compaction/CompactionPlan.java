@@ -36,7 +36,9 @@ record CompactionPlan(boolean rolls, long boundaryOffset, long tombstoneOffset) 
                 Math.max(committed.tombstoneOffset(), tombstoneOffset));
     }
 
-    /** Rolls early enough for the segment's last record to reach the minimum lag before its first exceeds the maximum. */
+    /**
+     * Rolls early enough for the segment's last record to reach the minimum lag before its first exceeds the maximum.
+     */
     private static boolean rolls(Log log, CompactionState committed, CompactionPolicy policy, long nowMs) {
         if (log.segments().isEmpty()) {
             return false;

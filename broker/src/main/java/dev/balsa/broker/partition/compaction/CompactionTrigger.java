@@ -11,8 +11,8 @@ import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.runtime.RaftGroup;
 
 /**
- * Plans the control entries with which the leader starts compaction. Each check uses only committed state and the current
- * segments, so nothing has to survive a leader change. Event loop only.
+ * Plans the control entries with which the leader starts compaction. Each check uses only committed state and the
+ * current segments, so nothing has to survive a leader change. Event loop only.
  */
 public final class CompactionTrigger implements LogRetention.Compaction {
     /** A follower that has been silent for longer does not hold compaction back. */

@@ -17,13 +17,15 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that one pass cleans for the first time, and the decision which records of the log survive that pass. The range
- * ends early if its keys exceed the memory limit. Not thread-safe.
+ * The records that one pass cleans for the first time, and the decision which records of the log survive that pass. The
+ * range ends early if its keys exceed the memory limit. Not thread-safe.
  */
 final class DirtyRange {
     private static final PayloadDecompressor DECOMPRESSOR = new Decompressor();
 
-    /** Allows a range of this many offsets per byte of memory, so that the two bit sets take at most an eighth of it. */
+    /**
+     * Allows a range of this many offsets per byte of memory, so that the two bit sets take at most an eighth of it.
+     */
     private static final double OFFSETS_PER_BYTE = 0.5;
 
     /** A batch without its obsolete records, and its first tombstone's offset or {@link CompactedFile#NO_TOMBSTONE}. */

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  * Limits on the compacted files of one partition.
  *
  * @param maxBytes a file ends before it would exceed this size, unless it is empty
- * @param maxSpanMs the largest difference of append times in a file. Retention deletes whole files, so a file that kept gaining
- *     new records would never expire
+ * @param maxSpanMs the largest difference of append times in a file. Retention deletes whole files, so a file that kept
+ *     gaining new records would never expire
  * @param minFreeBytes disk space that writes leave free
  */
 record FileLimits(long maxBytes, long maxSpanMs, long minFreeBytes) {

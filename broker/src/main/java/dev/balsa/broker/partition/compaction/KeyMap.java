@@ -3,8 +3,8 @@ package dev.balsa.broker.partition.compaction;
 import dev.balsa.common.record.RecordCursor;
 
 /**
- * Maps each key of a dirty range to the position of its latest record, in a table of fixed size. A slot holds 96 bits of the
- * key's hash instead of the key. Not thread-safe.
+ * Maps each key of a dirty range to the position of its latest record, in a table of fixed size. A slot holds 96 bits
+ * of the key's hash instead of the key. Not thread-safe.
  */
 final class KeyMap {
     static final int SLOT_BYTES = 2 * Long.BYTES;

@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the cleaning passes and prefix transfers of a broker on one thread, in throttled steps. A replica has at most one of
- * them at a time. One pass runs at a time, which bounds the memory; replicas take turns. Public methods are thread-safe and
- * never block.
+ * Runs the cleaning passes and prefix transfers of a broker on one thread, in throttled steps. A replica has at most
+ * one of them at a time. One pass runs at a time, which bounds the memory; replicas take turns. Public methods are
+ * thread-safe and never block.
  */
 public final class LogCleaner implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogCleaner.class);

@@ -15,12 +15,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles a replacement for a replica's compacted prefix from its own intact files and from chunks of peers. Progress is
- * durable after each file, and any peer can continue it. Reads use the old prefix until the new one is complete.
+ * Assembles a replacement for a replica's compacted prefix from its own intact files and from chunks of peers. Progress
+ * is durable after each file, and any peer can continue it. Reads use the old prefix until the new one is complete.
  *
- * <p>The parts may come from different versions of the prefix. A value in an earlier part needs its tombstone from a later
- * one, so the transfer starts over if a peer may have removed a tombstone that the earlier parts do not reflect. Not
- * thread-safe.
+ * <p>The parts may come from different versions of the prefix. A value in an earlier part needs its tombstone from a
+ * later one, so the transfer starts over if a peer may have removed a tombstone that the earlier parts do not reflect.
+ * Not thread-safe.
  */
 final class PrefixTransfer implements AutoCloseable {
     private static final CompactedPrefix EMPTY = new CompactedPrefix(0, Long.MAX_VALUE, 0, 0, List.of(), List.of());

@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects one replica to the cleaner: publishes the committed target, drops the aborted ranges that the compacted prefix
- * makes obsolete, and obtains the prefix for an incoming snapshot. Does nothing until the partition is first compacted. Event
- * loop only, except for the methods of {@link CleanableReplica}.
+ * Connects one replica to the cleaner: publishes the committed target, drops the aborted ranges that the compacted
+ * prefix makes obsolete, and obtains the prefix for an incoming snapshot. Does nothing until the partition is first
+ * compacted. Event loop only, except for the methods of {@link CleanableReplica}.
  */
 public final class ReplicaCompaction implements CleanableReplica, ProducerSnapshots.Prefix {
     private record Aborted(AbortedTransactions transactions) implements AbortedLookup {
@@ -110,8 +110,8 @@ public final class ReplicaCompaction implements CleanableReplica, ProducerSnapsh
     }
 
     /**
-     * Halts a leader whose prefix is ahead of its log, since the prefix would hide new records. A forced recovery restarts
-     * the log of such a replica after the prefix.
+     * Halts a leader whose prefix is ahead of its log, since the prefix would hide new records. A forced recovery
+     * restarts the log of such a replica after the prefix.
      *
      * @param highWatermark after an entry of this leader's term
      */

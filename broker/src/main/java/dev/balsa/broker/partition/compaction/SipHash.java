@@ -5,8 +5,8 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * SipHash-2-4 with 128 bits of output (Aumasson and Bernstein, 2012). Its secret key keeps producers from crafting record
- * keys that collide. Allocates nothing; not thread-safe.
+ * SipHash-2-4 with 128 bits of output (Aumasson and Bernstein, 2012). Its secret key keeps producers from crafting
+ * record keys that collide. Allocates nothing; not thread-safe.
  */
 final class SipHash {
     private static final VarHandle WORD = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);

@@ -46,8 +46,8 @@ public sealed interface ReadOutcome {
         }
 
         /**
-         * Whether waiting for more records is pointless: a size limit has truncated the read, or it has passed only aborted
-         * records, which the reader must learn to reach the end of the partition.
+         * Whether waiting for more records is pointless: a size limit has truncated the read, or it has passed only
+         * aborted records, which the reader must learn to reach the end of the partition.
          */
         public boolean endsLongPoll(long requestedOffset, Isolation isolation) {
             return nextOffset < endOffset(isolation) || (batches.isEmpty() && nextOffset > requestedOffset);

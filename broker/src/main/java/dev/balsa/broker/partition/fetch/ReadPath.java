@@ -89,7 +89,9 @@ public final class ReadPath {
         return highWatermark;
     }
 
-    /** Valid only while this replica may serve reads: until then, the transactions may be ahead of the reads or behind. */
+    /**
+     * Valid only while this replica may serve reads: until then, the transactions may be ahead of the reads or behind.
+     */
     private long lastStableOffset() {
         return Math.max(startOffset(), producers.transactions().stableOffset(highWatermark));
     }

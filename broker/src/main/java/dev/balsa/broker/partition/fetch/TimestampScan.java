@@ -17,9 +17,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the first record at or after {@code fromOffset} with at least a timestamp. A batch's maximum timestamp only makes
- * it a candidate, since its matching records may be deleted. Scans read and decompress, so they do not run on an event
- * loop.
+ * Finds the first record at or after {@code fromOffset} with at least a timestamp. A batch's maximum timestamp only
+ * makes it a candidate, since its matching records may be deleted. Scans read and decompress, so they do not run on an
+ * event loop.
  *
  * @param stableOffset records from here on do not match
  * @param aborted records of these transactions do not match; null to find them too

@@ -37,7 +37,9 @@ public final class PartitionEntryFactory extends StampedEntries {
                 isLogAppendTime ? BatchStamp.withTimestamp(batch.bytes(), true, timestampMs) : batch.bytes());
     }
 
-    /** While the time is in doubt, retention counts from the latest plausible one, but clients get the most likely one. */
+    /**
+     * While the time is in doubt, retention counts from the latest plausible one, but clients get the most likely one.
+     */
     private long logAppendTimeMs(long appendTimeMs) {
         return ClusterTime.next(appendTimeMs, clock.now().estimateMs());
     }

@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
  * gets an error instead of being silently accepted, unless its write asks for that.
  */
 final class ProducerDeduplicator {
-    /** A jump back of less than this is an old retry, a jump forward of less than this a gap; sequences wrap at 2^31. */
+    /**
+     * A jump back of less than this is an old retry, a jump forward of less than this a gap; sequences wrap at 2^31.
+     */
     private static final int HALF_OF_SEQUENCES = 1 << 30;
 
     /** The result of a sequence check. */

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The open and aborted transactions that follow from a partition's committed entries, identical on every replica. A
- * producer without an open transaction is forgotten by count and age, as in {@link CommittedProducers}. Event loop only.
+ * producer without an open transaction is forgotten by count and age, as in {@link CommittedProducers}. Event loop
+ * only.
  */
 public final class CommittedTransactions {
     private final int maxProducers;

@@ -9,7 +9,8 @@ import java.nio.ByteBuffer;
  *
  * @param boundaryOffset from committed entries: records below it are to be compacted
  * @param tombstoneOffset from committed entries: tombstones below it may be removed
- * @param compactedOffset aborted ranges below it are dropped, so the state is valid only with a compacted prefix up to there
+ * @param compactedOffset aborted ranges below it are dropped, so the state is valid only with a compacted prefix up to
+ *     there
  */
 public record CompactionState(long boundaryOffset, long tombstoneOffset, long compactedOffset) {
     public static final CompactionState NONE = new CompactionState(0, 0, 0);

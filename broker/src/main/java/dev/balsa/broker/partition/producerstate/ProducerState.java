@@ -11,8 +11,8 @@ import java.util.List;
  */
 public record ProducerState(long producerId, int epoch, List<WrittenBatch> batches) {
     /**
-     * A producer may have five requests in flight, with four batches of a partition each; a retry of any of them must be recognised
-     * (KAFKA-5494).
+     * A producer may have five requests in flight, with four batches of a partition each; a retry of any of them must
+     * be recognised (KAFKA-5494).
      */
     public static final int MAX_BATCHES = 20;
 

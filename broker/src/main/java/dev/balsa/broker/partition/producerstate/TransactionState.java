@@ -43,8 +43,8 @@ public record TransactionState(
     }
 
     /**
-     * Returns the state after a marker. Only its own marker ends the open transaction: neither a delayed duplicate of an
-     * earlier one, nor one of a later epoch, whose outcome may differ.
+     * Returns the state after a marker. Only its own marker ends the open transaction: neither a delayed duplicate of
+     * an earlier one, nor one of a later epoch, whose outcome may differ.
      */
     public TransactionState afterMarker(TransactionMarker marker, long entryIndex, long entryTimeMs) {
         short epoch = marker.producerEpoch();

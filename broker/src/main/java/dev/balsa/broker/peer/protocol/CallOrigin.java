@@ -1,7 +1,7 @@
 package dev.balsa.broker.peer.protocol;
 
-import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.security.access.Principal;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Context;
@@ -17,8 +17,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
 /**
- * The client address and the listener of a gRPC call. A forwarded call carries its client's address and principal in headers, which only
- * the peer listener reads, since only brokers can connect to it.
+ * The client address and the listener of a gRPC call. A forwarded call carries its client's address and principal in
+ * headers, which only the peer listener reads, since only brokers can connect to it.
  *
  * @param host an IP address, or empty if unknown
  */

@@ -120,10 +120,12 @@ public final class GrpcErrors {
             default -> toException(Futures.failure(thrown));
         };
     }
+
     /** Returns a callback that stores a failure in the error field of a message. */
     public static Consumer<Failure> into(Consumer<PartitionError> setter) {
         return failure -> setter.accept(toPartitionError(failure));
     }
+
     /**
      * The inverse of {@link #toPartitionError}. An unknown reason becomes {@code INTERNAL}, with an unknown outcome.
      */

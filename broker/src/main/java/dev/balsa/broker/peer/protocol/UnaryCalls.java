@@ -24,6 +24,7 @@ public final class UnaryCalls {
     public static long remainingNanos(@Nullable Deadline deadline) {
         return deadline == null ? Long.MAX_VALUE : deadline.timeRemaining(TimeUnit.NANOSECONDS);
     }
+
     /** Completes a server call with the outcome of the future. Responding to a cancelled call has no effect. */
     public static <R> void respond(StreamObserver<R> observer, CompletableFuture<R> response) {
         var _ = response.thenAccept(value -> {
@@ -35,7 +36,10 @@ public final class UnaryCalls {
                     return null;
                 });
     }
-    /** Makes a client call. The future fails with its {@code StatusRuntimeException}; cancelling it cancels the call. */
+
+    /**
+     * Makes a client call. The future fails with its {@code StatusRuntimeException}; cancelling it cancels the call.
+     */
     public static <Q, R> CompletableFuture<R> call(
             Channel channel, MethodDescriptor<Q, R> method, CallOptions options, Q request) {
         CompletableFuture<R> response = new CompletableFuture<>();

@@ -67,7 +67,8 @@ public final class GrpcPeerTransport implements PeerTransport {
         ConnectionAcceptor accepting = new ConnectionAcceptor(dependencies, peerListener, this::onPeerConnected);
         acceptor = accepting;
         onAddressesChanged();
-        var _ = dependencies.scheduler()
+        var _ = dependencies
+                .scheduler()
                 .scheduleWithFixedDelay(
                         () -> links.values().forEach(PeerLink::maintain),
                         MAINTENANCE_MS,

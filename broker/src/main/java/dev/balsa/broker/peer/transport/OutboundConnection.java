@@ -73,7 +73,8 @@ final class OutboundConnection implements PeerStream.Listener {
         this.backoff = new Backoff(
                 settings.reconnectMin().toMillis(), settings.reconnectMax().toMillis(), dependencies.random());
         int maxBytes = type == ConnectionType.DATA ? settings.dataQueueBytes() : settings.controlQueueBytes();
-        this.queue = new FrameQueue(settings, dependencies.leaderships(), dependencies.self().brokerId(), maxBytes);
+        this.queue = new FrameQueue(
+                settings, dependencies.leaderships(), dependencies.self().brokerId(), maxBytes);
     }
 
     ConnectionType type() {
@@ -164,7 +165,8 @@ final class OutboundConnection implements PeerStream.Listener {
                 closeAndRetry("the handshake timed out", DisconnectReason.OTHER);
             } else if (state == State.UP
                     && type == ConnectionType.CONTROL
-                    && now - lastSentNanos > dependencies.settings().idlePingInterval().toNanos()
+                    && now - lastSentNanos
+                            > dependencies.settings().idlePingInterval().toNanos()
                     && isWritable()) {
                 transmit(PeerFrame.newBuilder().setAlive(true).build());
             }

@@ -33,7 +33,8 @@ public final class PeerListeners {
 
     /**
      * @param tls null for plaintext
-     * @param executor runs all handlers except those of the Raft streams, produce and fetch, which only decode and enqueue
+     * @param executor runs all handlers except those of the Raft streams, produce and fetch, which only decode and
+     *     enqueue
      */
     public static NettyServerBuilder builder(
             InetSocketAddress address,

@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when the leader of one group hands over: at once if its broker is drained, and otherwise when the preferred leader has been healthy for
- * a while. Each leader decides alone, so balancing needs no controller. Event loop only.
+ * Decides when the leader of one group hands over: at once if its broker is drained, and otherwise when the preferred
+ * leader has been healthy for a while. Each leader decides alone, so balancing needs no controller. Event loop only.
  */
 final class LeaderBalancer {
 
@@ -38,8 +38,8 @@ final class LeaderBalancer {
     }
 
     /**
-     * Returns the voter that should take over now, if any. Call it at least once per second while leading, unless {@link
-     * #isSettled}.
+     * Returns the voter that should take over now, if any. Call it at least once per second while leading, unless
+     * {@link #isSettled}.
      *
      * @param target in order of preference
      */

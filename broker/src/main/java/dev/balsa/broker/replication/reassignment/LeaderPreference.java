@@ -9,7 +9,8 @@ import java.util.Set;
  * The rules for choosing a group's leader among its voters.
  *
  * @param drained ids of the brokers that should not lead
- * @param delay how long the preferred leader must be healthy before it takes over; empty to leave leadership where it is
+ * @param delay how long the preferred leader must be healthy before it takes over; empty to leave leadership where it
+ *     is
  */
 public record LeaderPreference(Set<Integer> drained, Optional<Duration> delay) {
 

@@ -9,8 +9,9 @@ import dev.balsa.raft.runtime.CatchUpThrottle;
 import dev.balsa.raft.runtime.MonotonicClock;
 
 /**
- * This broker's budget for copying records to the new replicas of reassignments: a token bucket that all partitions share. A replica that replaces
- * a lost disk is exempt, because its partition is a voter short until it has caught up. Thread-safe.
+ * This broker's budget for copying records to the new replicas of reassignments: a token bucket that all partitions
+ * share. A replica that replaces a lost disk is exempt, because its partition is a voter short until it has caught up.
+ * Thread-safe.
  */
 public final class MoveThrottle implements CatchUpThrottle {
 

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves a group's configuration and leadership towards its target assignment while this replica leads. Each step is computed from the
- * current configuration, so no progress has to survive a leader change or crash. Event loop only.
+ * Moves a group's configuration and leadership towards its target assignment while this replica leads. Each step is
+ * computed from the current configuration, so no progress has to survive a leader change or crash. Event loop only.
  */
 public final class ReassignmentDriver {
     private static final Logger LOG = LoggerFactory.getLogger(ReassignmentDriver.class);

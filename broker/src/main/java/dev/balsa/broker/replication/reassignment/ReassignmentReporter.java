@@ -1,10 +1,10 @@
 package dev.balsa.broker.replication.reassignment;
 
-import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.time.Duration;

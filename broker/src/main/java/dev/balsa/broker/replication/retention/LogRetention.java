@@ -70,7 +70,11 @@ public final class LogRetention {
     private int awaitedTerm;
 
     public LogRetention(
-            RaftGroup group, PartitionLog log, ControlLog control, RetentionDependencies dependencies, Compaction compaction) {
+            RaftGroup group,
+            PartitionLog log,
+            ControlLog control,
+            RetentionDependencies dependencies,
+            Compaction compaction) {
         this.compaction = compaction;
         this.group = group;
         this.log = log;
@@ -87,8 +91,8 @@ public final class LogRetention {
     }
 
     /**
-     * The time until the leader of a compacted partition has to check again, whose time limits must not depend on the number of
-     * idle partitions. Otherwise {@link Long#MAX_VALUE}.
+     * The time until the leader of a compacted partition has to check again, whose time limits must not depend on the
+     * number of idle partitions. Otherwise {@link Long#MAX_VALUE}.
      */
     public long sleepNanos(long nowNanos) {
         if (checkedPolicy == null
@@ -100,8 +104,8 @@ public final class LogRetention {
     }
 
     /**
-     * Sets the segment size of an empty log ahead of the first write. The records that arrive before the first check would
-     * otherwise share one segment of the default size, which retention can only delete as a whole.
+     * Sets the segment size of an empty log ahead of the first write. The records that arrive before the first check
+     * would otherwise share one segment of the default size, which retention can only delete as a whole.
      */
     public void onBecomeLeader() {
         RetentionPolicy current = log.storedOffset() == 0 ? policy.get().orElse(null) : null;
@@ -156,7 +160,9 @@ public final class LogRetention {
         }
     }
 
-    /** The plan precedes the barrier, so it covers no record that was written after a change which the barrier misses. */
+    /**
+     * The plan precedes the barrier, so it covers no record that was written after a change which the barrier misses.
+     */
     private void confirm(Removal removal) {
         isConfirming = true;
         CompletableFuture<Boolean> barrier = metadataBarrier.get();

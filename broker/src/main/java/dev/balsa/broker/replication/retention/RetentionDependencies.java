@@ -12,8 +12,8 @@ import java.util.function.Supplier;
  * Dependencies of log retention.
  *
  * @param policies each group's policy according to this broker's metadata; if empty, nothing is deleted
- * @param metadataBarrier completes with true once {@code policies} reflect every change acknowledged before the call, or with
- *     false if that cannot be confirmed
+ * @param metadataBarrier completes with true once {@code policies} reflect every change acknowledged before the call,
+ *     or with false if that cannot be confirmed
  */
 public record RetentionDependencies(
         RetentionSettings settings,

@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * A group's rows as bytes, to be carried to another replica: the format's version, then row after row the length and the bytes of
- * the key, without the group it begins with, and of the value. Big-endian.
+ * A group's rows as bytes, to be carried to another replica: the format's version, then row after row the length and
+ * the bytes of the key, without the group it begins with, and of the value. Big-endian.
  */
 final class RowCodec {
     static final byte VERSION = 1;

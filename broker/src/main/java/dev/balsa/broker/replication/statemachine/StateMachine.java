@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The application logic that a {@link StateMachineRuntime} replicates. The leader turns commands into records, and every
- * replica applies the committed records. All methods run on the group's event loop and must not block.
+ * The application logic that a {@link StateMachineRuntime} replicates. The leader turns commands into records, and
+ * every replica applies the committed records. All methods run on the group's event loop and must not block.
  *
  * @param <S> the state; immutable, because other threads write it to disk and send it to followers
  * @param <C> a command together with its pending response

@@ -1,8 +1,8 @@
 package dev.balsa.broker.replication.statemachine;
 
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.replication.reassignment.ReassignmentDriver;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.StateLogRetention;
 import dev.balsa.broker.replication.statemachine.StateMachine.Batch;
@@ -84,7 +84,11 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
 
     /** @param store already {@linkplain StoredState#load loaded} */
     public StateMachineRuntime(
-            RaftGroup group, StateMachine<S, C, R> machine, StoredState<S> store, Options options, Dependencies dependencies) {
+            RaftGroup group,
+            StateMachine<S, C, R> machine,
+            StoredState<S> store,
+            Options options,
+            Dependencies dependencies) {
         this.group = group;
         this.machine = machine;
         this.options = options;

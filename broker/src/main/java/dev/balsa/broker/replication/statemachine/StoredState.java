@@ -84,7 +84,8 @@ public abstract class StoredState<S> {
     }
 
     /**
-     * Protects the entries after the snapshot file from retention. Call it after {@link #load}, before the group starts.
+     * Protects the entries after the snapshot file from retention. Call it after {@link #load}, before the group
+     * starts.
      *
      * @return the index after which Raft must deliver entries
      */

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recent clock readings of the cluster's nodes. Each is an offset from this node's monotonic clock, so it stays valid as
- * time passes. Not thread-safe.
+ * The recent clock readings of the cluster's nodes. Each is an offset from this node's monotonic clock, so it stays
+ * valid as time passes. Not thread-safe.
  */
 final class ClockSamples {
     private static final long MAX_AGE_MS = 10_000;
@@ -50,8 +50,8 @@ final class ClockSamples {
     }
 
     /**
-     * Returns the range from the time that a majority of the clocks has reached to the time that a majority has not passed. It
-     * contains the true time if a majority is right. Null if fewer clocks are known.
+     * Returns the range from the time that a majority of the clocks has reached to the time that a majority has not
+     * passed. It contains the true time if a majority is right. Null if fewer clocks are known.
      */
     @Nullable
     Range majority(int nodes) {

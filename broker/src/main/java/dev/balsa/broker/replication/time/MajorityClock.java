@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the system clocks of a majority of the nodes, and continues on the monotonic clock while there is none. If the
- * majority jumps, which includes every jump on a single node, nothing expires by the new time until a grace period has passed.
+ * Follows the system clocks of a majority of the nodes, and continues on the monotonic clock while there is none. If
+ * the majority jumps, which includes every jump on a single node, nothing expires by the new time until a grace period
+ * has passed.
  *
  * <p>{@link #addSample} and {@link #update} belong to one thread; the other methods are thread-safe.
  */
@@ -86,7 +87,9 @@ public final class MajorityClock implements ClusterClock {
     private final long graceMs;
     private final ClockSamples samples = new ClockSamples();
 
-    /** The offset that expiry follows. Until it is confirmed, it continues from the saved time and omits the downtime. */
+    /**
+     * The offset that expiry follows. Until it is confirmed, it continues from the saved time and omits the downtime.
+     */
     private OptionalLong accepted;
 
     private boolean isConfirmed;
@@ -95,8 +98,8 @@ public final class MajorityClock implements ClusterClock {
 
     /**
      * @param savedMs {@link ClusterTime#reachedMs} of an earlier run
-     * @param graceMs the longest time for which expiry ignores a jump; a smaller jump is ignored for as long as it is large. As
-     *     much downtime is believed at once
+     * @param graceMs the longest time for which expiry ignores a jump; a smaller jump is ignored for as long as it is
+     *     large. As much downtime is believed at once
      */
     public MajorityClock(
             int nodeId, InstantSource system, MonotonicClock monotonic, OptionalLong savedMs, long graceMs) {
@@ -156,7 +159,10 @@ public final class MajorityClock implements ClusterClock {
         return TimeUnit.NANOSECONDS.toMillis(monotonic.nanos());
     }
 
-    /** Records a peer's {@link #systemMs} and {@link #agreedMs}, from the response to a request that was sent at {@code sentMs}. */
+    /**
+     * Records a peer's {@link #systemMs} and {@link #agreedMs}, from the response to a request that was sent at
+     * {@code sentMs}.
+     */
     public void addSample(int peerId, long sentMs, long systemMs, OptionalLong agreedMs) {
         samples.add(peerId, sentMs, monotonicMs(), systemMs, agreedMs);
     }

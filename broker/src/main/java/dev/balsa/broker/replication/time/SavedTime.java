@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the cluster's time in the state store, so that a node notices if it starts with a very different one. The value is a
- * lower bound, so losing an update in a crash only delays expiry. Blocking; thread-safe.
+ * Keeps the cluster's time in the state store, so that a node notices if it starts with a very different one. The value
+ * is a lower bound, so losing an update in a crash only delays expiry. Blocking; thread-safe.
  */
 public final class SavedTime {
     private static final Logger LOG = LoggerFactory.getLogger(SavedTime.class);

@@ -1,6 +1,6 @@
 /**
- * The time that dates and expires stored data. It comes from a majority of the cluster's clocks, so that one wrong clock
- * neither deletes nor misdates anything.
+ * The time that dates and expires stored data. It comes from a majority of the cluster's clocks, so that one wrong
+ * clock neither deletes nor misdates anything.
  */
 @NullMarked
 package dev.balsa.broker.replication.time;

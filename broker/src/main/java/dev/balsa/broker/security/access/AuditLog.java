@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes security events as one JSON object each. It is never given a secret. Failures are limited to 100 per second, so that a client
- * cannot flood the log; changes are never dropped. Thread-safe.
+ * Writes security events as one JSON object each. It is never given a secret. Failures are limited to 100 per second,
+ * so that a client cannot flood the log; changes are never dropped. Thread-safe.
  */
 public final class AuditLog {
     /** The name of the logger that receives the events. */

@@ -4,8 +4,8 @@ package dev.balsa.broker.security.access;
  * The identity that a listener established for a client.
  *
  * @param name with its type, as in {@code User:alice}
- * @param credentialId the {@link ScramCredential#id} that the client logged in with, or 0 if it used no password. The principal loses all
- *     access once that credential is deleted or replaced.
+ * @param credentialId the {@link ScramCredential#id} that the client logged in with, or 0 if it used no password. The
+ *     principal loses all access once that credential is deleted or replaced.
  * @param expiresAtMs when its token stops being accepted, in milliseconds since the epoch; {@link #NEVER} for all
  *     other credentials
  */

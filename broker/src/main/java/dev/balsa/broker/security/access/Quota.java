@@ -5,7 +5,8 @@ import dev.balsa.broker.error.FailureException;
 /**
  * Limits the record bytes per second that a principal exchanges with each broker. A rate of 0 is unset.
  *
- * @param principal {@code User:NAME}, or {@link Principal#WILDCARD} for the rates of each principal that has none of its own
+ * @param principal {@code User:NAME}, or {@link Principal#WILDCARD} for the rates of each principal that has none of
+ *     its own
  */
 public record Quota(String principal, long produceBytesPerSecond, long fetchBytesPerSecond) implements SecurityEntry {
     public static final long MIN_BYTES_PER_SECOND = 1 << 10;

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** The values that a SCRAM server stores instead of a password (RFC 5802, section 3). The arrays must not be modified. */
+/**
+ * The values that a SCRAM server stores instead of a password (RFC 5802, section 3). The arrays must not be modified.
+ */
 @SuppressWarnings("ArrayRecordComponent") // Compared by content below.
 public record ScramCredential(
         ScramMechanism mechanism, byte[] salt, int iterations, byte[] storedKey, byte[] serverKey) {
@@ -62,7 +64,10 @@ public record ScramCredential(
                 mechanism.hmac(saltedPassword, "Server Key"));
     }
 
-    /** Returns a credential that no password matches, so that rejecting an unknown user takes as long as rejecting a known one. */
+    /**
+     * Returns a credential that no password matches, so that rejecting an unknown user takes as long as rejecting a
+     * known one.
+     */
     public static ScramCredential unmatchable() {
         return new ScramCredential(
                 ScramMechanism.SCRAM_SHA_256, new byte[1], DEFAULT_ITERATIONS, new byte[0], new byte[0]);

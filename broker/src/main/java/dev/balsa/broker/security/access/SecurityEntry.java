@@ -5,7 +5,9 @@ public sealed interface SecurityEntry permits Acl, ScramUser, Quota, SecurityEnt
     /** Identifies the entry. Keys are stored, so their format never changes. */
     String key();
 
-    /** Records that the controller has created this first administrator, so that a restart does not undo its deletion. */
+    /**
+     * Records that the controller has created this first administrator, so that a restart does not undo its deletion.
+     */
     record Bootstrapped(String userName) implements SecurityEntry {
         @Override
         public String key() {

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.security.access.Principal;
-import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.security.access.Principal;
+import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.testing.TestContext;
 import java.util.Comparator;
 import java.util.PriorityQueue;

@@ -1,14 +1,13 @@
 package dev.balsa.broker.api.fetch;
 
-import dev.balsa.broker.api.routing.PartitionRouter;
-import dev.balsa.broker.api.Timeouts;
-import dev.balsa.broker.api.Result;
-import dev.balsa.broker.api.routing.LeaderLookup;
-import dev.balsa.broker.api.RequestObserver;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.balsa.broker.api.RequestObserver;
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.Timeouts;
+import dev.balsa.broker.api.routing.LeaderLookup;
+import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;

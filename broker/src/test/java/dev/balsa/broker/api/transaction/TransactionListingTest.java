@@ -1,14 +1,12 @@
 package dev.balsa.broker.api.transaction;
 
-import dev.balsa.broker.api.routing.KnownLeaders;
-import dev.balsa.broker.api.routing.InternalTopic;
-import dev.balsa.broker.api.Futures;
-
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import dev.balsa.broker.replication.leadership.LeadershipTable;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.routing.InternalTopic;
+import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.coordinator.transaction.StoredTransactions;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionDependencies;
@@ -20,6 +18,7 @@ import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.testing.FakeGroup;
 import dev.balsa.broker.testing.FakeHost;

@@ -25,12 +25,12 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Three replicas compact one random log, copy prefixes from each other and repair corrupt files. Before every disk
- * operation, a crash image of the replica is checked against the log; some histories continue from such an image, or hit a
- * full disk.
+ * operation, a crash image of the replica is checked against the log; some histories continue from such an image, or
+ * hit a full disk.
  *
- * <p>Must detect: a missing fsync of a file, the manifest or their directory; deleting a file before the manifest is durable;
- * removing a tombstone before its values; mixing versions of a prefix in a transfer; repairing from a peer that has cleaned
- * less; keeping aborted records.
+ * <p>Must detect: a missing fsync of a file, the manifest or their directory; deleting a file before the manifest is
+ * durable; removing a tombstone before its values; mixing versions of a prefix in a transfer; repairing from a peer
+ * that has cleaned less; keeping aborted records.
  */
 class CompactionModelTest {
     private static final int HISTORIES = Integer.getInteger("balsa.model.histories", 40);

@@ -2,9 +2,9 @@ package dev.balsa.broker.partition.produce;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ManualClock;
-import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;

@@ -3,10 +3,10 @@ package dev.balsa.broker.partition.producerstate;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
 import dev.balsa.broker.replication.store.MemoryStateStore;
-import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
 import dev.balsa.broker.metadata.TransactionMarker;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;

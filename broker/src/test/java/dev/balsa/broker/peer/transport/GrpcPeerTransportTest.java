@@ -274,7 +274,8 @@ class GrpcPeerTransportTest {
         }
         TestBroker.connect(one, two);
         await().atMost(TIMEOUT)
-                .until(() -> new Leadership(10_000 % 7 + 1, 1).equals(two.leaderships.leadership(new RaftGroupId(groups))));
+                .until(() ->
+                        new Leadership(10_000 % 7 + 1, 1).equals(two.leaderships.leadership(new RaftGroupId(groups))));
         await().atMost(TIMEOUT).until(() -> {
             int claimed = 0;
             for (int id = 1; id <= groups; id++) {
@@ -283,17 +284,19 @@ class GrpcPeerTransportTest {
             return claimed == groups / 2;
         });
         one.leaderships.observe(new RaftGroupId(1), 50, 1);
-        await().atMost(TIMEOUT).until(() -> new Leadership(50, 1).equals(two.leaderships.leadership(new RaftGroupId(1))));
+        await().atMost(TIMEOUT)
+                .until(() -> new Leadership(50, 1).equals(two.leaderships.leadership(new RaftGroupId(1))));
         two.leaderships.observe(new RaftGroupId(1), 51, 2);
-        await().atMost(TIMEOUT).until(() -> new Leadership(51, 2).equals(one.leaderships.leadership(new RaftGroupId(1))));
+        await().atMost(TIMEOUT)
+                .until(() -> new Leadership(51, 2).equals(one.leaderships.leadership(new RaftGroupId(1))));
 
         int port = two.port();
         two.kill();
         TestBroker again = broker(2, port, TestBroker.CLUSTER, TransportSettings.DEFAULT);
         again.addPeer(one);
         await().atMost(TIMEOUT)
-                .until(() ->
-                        new Leadership(10_000 % 7 + 1, 1).equals(again.leaderships.leadership(new RaftGroupId(groups))));
+                .until(() -> new Leadership(10_000 % 7 + 1, 1)
+                        .equals(again.leaderships.leadership(new RaftGroupId(groups))));
     }
 
     @Test

@@ -93,7 +93,9 @@ class StateSnapshotsTest {
         return chunks;
     }
 
-    /** A lagging replica moves to the sender's image and gets the tasks that the skipped records would have produced. */
+    /**
+     * A lagging replica moves to the sender's image and gets the tasks that the skipped records would have produced.
+     */
     @ParameterizedTest
     @ValueSource(longs = {71, 72, 73, 74})
     void aReplicaThatWasAwayGetsTheImageAndItsTasks(long seed) throws IOException {

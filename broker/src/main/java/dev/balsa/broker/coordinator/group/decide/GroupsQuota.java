@@ -148,7 +148,9 @@ public final class GroupsQuota {
                 .sum());
     }
 
-    /** Metadata and assignments vary between generations. A minimum charge lets most rebalances of a full state pass. */
+    /**
+     * Metadata and assignments vary between generations. A minimum charge lets most rebalances of a full state pass.
+     */
     private static long opaqueBytes(long bytes) {
         return Math.max(MIN_OPAQUE_BYTES, bytes);
     }

@@ -105,7 +105,10 @@ final class Subscriptions {
         return topics;
     }
 
-    /** Bounds the program size before compiling, since counted repetitions are expanded. Overestimates by treating all groups as nested. */
+    /**
+     * Bounds the program size before compiling, since counted repetitions are expanded. Overestimates by treating all
+     * groups as nested.
+     */
     private static void checkExpansion(String pattern) {
         double size = pattern.length();
         double factor = 1;

@@ -92,9 +92,10 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
 
     @Override
     public StateMachine.Round<GroupsState, CoordinatorRequest, GroupRecord> newRound(GroupsState state) {
-        long nowMs = ClusterTime.next(state.lastTimeMs(), dependencies.wallClock().millis());
-        DecisionRound round =
-                new DecisionRound(dependencies.settings(), quota, state, dependencies.topics().catalog(), nowMs);
+        long nowMs =
+                ClusterTime.next(state.lastTimeMs(), dependencies.wallClock().millis());
+        DecisionRound round = new DecisionRound(
+                dependencies.settings(), quota, state, dependencies.topics().catalog(), nowMs);
         return new StateMachine.Round<>() {
             @Override
             public Consumer<GroupsState> decide(CoordinatorRequest command) throws FailureException {
@@ -206,8 +207,11 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     }
 
     private void expireOffsets(GroupsState state) {
-        long logTimeMs =
-                dependencies.retention().clock().now().expiryMs(dependencies.settings().offsetRetentionMs());
+        long logTimeMs = dependencies
+                .retention()
+                .clock()
+                .now()
+                .expiryMs(dependencies.settings().offsetRetentionMs());
         List<GroupRequest> expired = new ArrayList<>(abandoned.expired(state, logTimeMs));
         for (Group candidate : state.groups().values()) {
             if (candidate.members().isEmpty()

@@ -1,8 +1,8 @@
 package dev.balsa.broker.coordinator.group.host;
 
-import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
+import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;

@@ -1,7 +1,5 @@
 package dev.balsa.broker.coordinator.group.host;
 
-import dev.balsa.broker.security.access.AclOperation;
-import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
@@ -13,6 +11,8 @@ import dev.balsa.broker.metadata.MetadataListener;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
@@ -43,8 +43,8 @@ public final class KnownTopics implements MetadataListener {
     }
 
     /**
-     * Calls {@code changed} on the metadata event loop whenever a topic is created, deleted or expanded, ACLs change, or the
-     * cluster is recovered.
+     * Calls {@code changed} on the metadata event loop whenever a topic is created, deleted or expanded, ACLs change,
+     * or the cluster is recovered.
      */
     void listen(Runnable changed) {
         listeners.add(changed);
@@ -107,7 +107,9 @@ public final class KnownTopics implements MetadataListener {
         @Override
         public List<LogCut> cuts(PartitionKey partition) {
             TopicImage topic = image.topic(partition.topicId());
-            return topic == null || partition.partition() < 0 || partition.partition() >= topic.partitions().size()
+            return topic == null
+                            || partition.partition() < 0
+                            || partition.partition() >= topic.partitions().size()
                     ? List.of()
                     : topic.partitions().get(partition.partition()).cuts();
         }

@@ -5,8 +5,8 @@ import dev.balsa.broker.coordinator.group.state.GroupRecord;
 import java.util.LinkedHashSet;
 
 /**
- * The member ids that clients have received but not yet joined with (KIP-394). They are not replicated: a client whose id
- * is forgotten receives {@code UNKNOWN_MEMBER} and asks for another. Event loop only.
+ * The member ids that clients have received but not yet joined with (KIP-394). They are not replicated: a client whose
+ * id is forgotten receives {@code UNKNOWN_MEMBER} and asks for another. Event loop only.
  */
 final class OfferedIds {
     private static final int MAX_IDS = 2_000;
