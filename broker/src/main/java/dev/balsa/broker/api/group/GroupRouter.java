@@ -33,7 +33,7 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
     }
 
     @Override
-    void check(String group) throws FailureException {
+    protected void check(String group) throws FailureException {
         GroupName.check(group);
     }
 

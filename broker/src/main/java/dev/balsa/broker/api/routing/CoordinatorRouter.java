@@ -41,7 +41,7 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
     }
 
     /** @throws FailureException if requests for this key cannot be served */
-    abstract void check(String key) throws FailureException;
+    protected abstract void check(String key) throws FailureException;
 
     public final int brokerId() {
         return brokerId;

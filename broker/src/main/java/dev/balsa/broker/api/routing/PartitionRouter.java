@@ -38,7 +38,7 @@ public final class PartitionRouter {
     }
 
     /** Serves one item of a request on the local replica, and calls exactly one of the callbacks. */
-    interface LocalHandler<Q, T> {
+    public interface LocalHandler<Q, T> {
         void handle(Q item, PartitionReplica replica, Consumer<T> onValue, Consumer<Failure> onFailure);
     }
 

@@ -40,7 +40,7 @@ public final class TransactionRouter extends CoordinatorRouter<TransactionCoordi
     }
 
     @Override
-    void check(String transactionalId) throws FailureException {
+    protected void check(String transactionalId) throws FailureException {
         int bytes = transactionalId.getBytes(StandardCharsets.UTF_8).length;
         if (bytes < 1 || bytes > MAX_ID_BYTES || transactionalId.codePoints().anyMatch(Character::isISOControl)) {
             throw Failure.of(
