@@ -2,21 +2,30 @@ from typing import Any
 
 from .v1 import common_pb2
 
-# See docs/reference/errors.md. The second line has the gRPC status codes of calls that failed without a reason.
-_UNKNOWN_OUTCOME = frozenset(
-    {"COMMIT_TIMEOUT", "LEADERSHIP_LOST", "INTERNAL"} | {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "UNKNOWN"}
-)
+# See docs/reference/errors.md. The marked lists are generated from ErrorReason.java.
+_UNKNOWN_OUTCOME = {
+    # unknown outcome: begin
+    "COMMIT_TIMEOUT",
+    "LEADERSHIP_LOST",
+    "INTERNAL",
+    # unknown outcome: end
+} | {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "UNKNOWN"}  # The gRPC status of a call without a reason.
 _RETRIABLE = _UNKNOWN_OUTCOME | {
+    # retriable: begin
     "NOT_LEADER",
     "NO_LEADER",
     "SHUTTING_DOWN",
     "STALE_LEADER_EPOCH",
     "QUORUM_LOST",
+    "COMMIT_TIMEOUT",
+    "LEADERSHIP_LOST",
+    "STREAM_PARTITION_FAILED",
     "THROTTLED",
     "DISK_FULL",
     "NOT_COORDINATOR",
     "UNSTABLE_OFFSET",
     "AUTHENTICATION_UNAVAILABLE",
+    # retriable: end
 }
 _REFUSALS = frozenset(
     {"CREDENTIALS_MISSING", "CREDENTIALS_INVALID", "CREDENTIALS_EXPIRED", "TOO_MANY_FAILED_LOGINS"}

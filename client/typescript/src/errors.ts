@@ -22,20 +22,23 @@ export type ErrorReason =
   | (string & {});
 
 const RETRIABLE: ReadonlySet<ErrorReason> = new Set([
-  'AUTHENTICATION_UNAVAILABLE',
-  'COMMIT_TIMEOUT',
-  'DISK_FULL',
-  'LEADERSHIP_LOST',
   'NETWORK',
-  'NO_LEADER',
-  'NOT_COORDINATOR',
+  'TIMEOUT',
+  // retriable: begin (generated from ErrorReason.java)
   'NOT_LEADER',
-  'QUORUM_LOST',
+  'NO_LEADER',
   'SHUTTING_DOWN',
   'STALE_LEADER_EPOCH',
+  'QUORUM_LOST',
+  'COMMIT_TIMEOUT',
+  'LEADERSHIP_LOST',
+  'STREAM_PARTITION_FAILED',
   'THROTTLED',
-  'TIMEOUT',
+  'DISK_FULL',
+  'NOT_COORDINATOR',
   'UNSTABLE_OFFSET',
+  'AUTHENTICATION_UNAVAILABLE',
+  // retriable: end
 ]);
 
 interface ErrorDetails {

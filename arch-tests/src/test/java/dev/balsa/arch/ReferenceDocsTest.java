@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.config.BrokerKeys;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.http.metrics.Metric;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicOption;
@@ -15,12 +14,14 @@ import dev.balsa.client.config.SecurityOptions;
 import dev.balsa.client.consumer.ConsumerConfig;
 import dev.balsa.client.producer.ProducerConfig;
 import dev.balsa.common.config.ConfigKey;
+import dev.balsa.common.error.ErrorReason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -70,9 +71,9 @@ class ReferenceDocsTest {
         StringBuilder table =
                 new StringBuilder(header("Reason", "gRPC status", "Retriable", "Write outcome", "Description"));
         for (ErrorReason reason : ErrorReason.values()) {
-            Matcher comment = Pattern.compile("// " + reason.code() + "; (.+(?:\n *//.*)*)\n *" + reason.wire() + " =")
+            Matcher comment = Pattern.compile("// " + reason.code() + "; (.+(?:\n *//.*)*)\n *REASON_" + reason + " =")
                     .matcher(proto);
-            assertTrue(comment.find(), reason.wire() + " needs the comment: // " + reason.code() + "; description");
+            assertTrue(comment.find(), reason + " needs this in reasons.proto: // " + reason.code() + "; description");
             table.append(row(
                     code(reason),
                     code(reason.code()),
@@ -81,6 +82,22 @@ class ReferenceDocsTest {
                     sentence(comment.group(1).replaceAll("\n *//", ""))));
         }
         check(ERRORS, "reasons", table);
+    }
+
+    @Test
+    void errorReasonsOfThePythonAndTypeScriptClientsAreCurrent() throws IOException {
+        Path python = SourceTree.ROOT.resolve("client/python/balsa/_errors.py");
+        check(python, "unknown outcome", reasons(reason -> !reason.isDefinite(), "    \"%s\",\n"));
+        check(python, "retriable", reasons(ErrorReason::isRetriable, "    \"%s\",\n"));
+        Path typeScript = SourceTree.ROOT.resolve("client/typescript/src/errors.ts");
+        check(typeScript, "retriable", reasons(ErrorReason::isRetriable, "  '%s',\n"));
+    }
+
+    private static String reasons(Predicate<ErrorReason> filter, String lineFormat) {
+        return Stream.of(ErrorReason.values())
+                .filter(filter)
+                .map(reason -> lineFormat.replace("%s", reason.name()))
+                .collect(Collectors.joining());
     }
 
     @Test
@@ -151,7 +168,8 @@ class ReferenceDocsTest {
 
     private static void check(Path page, String marker, CharSequence table) throws IOException {
         String text = Files.readString(page);
-        Matcher block = Pattern.compile("(?s)<!-- " + marker + ": begin -->\n(.*)<!-- " + marker + ": end -->")
+        String comment = " *(?:<!--|#|//) " + marker;
+        Matcher block = Pattern.compile("(?sm)^" + comment + ": begin[^\n]*\n(.*)^" + comment + ": end")
                 .matcher(text);
         assertTrue(block.find(), page + " has no markers for " + marker);
         if (Boolean.getBoolean("docs.rewrite")) {

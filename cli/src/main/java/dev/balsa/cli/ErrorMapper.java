@@ -2,12 +2,15 @@ package dev.balsa.cli;
 
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.config.ConfigException;
+import dev.balsa.common.error.ErrorReason;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 
 /** Maps exceptions to an error message, a remedy and an exit code. */
 public final class ErrorMapper {
+    private static final String CHECK_HEALTH = "balsa cluster health";
+
     private ErrorMapper() {}
 
     /** @throws RuntimeException the given exception, if it indicates a bug */
@@ -16,7 +19,9 @@ public final class ErrorMapper {
             case CommandFailure failure -> failure;
             case ConfigException config -> new CommandFailure(ExitCode.USAGE, message(config), "balsa --help");
             case BalsaException error ->
-                new CommandFailure(exitCode(error.reason()), message(error), advice(error.reason()));
+                error.errorReason()
+                        .map(reason -> new CommandFailure(exitCode(reason), message(error), advice(reason)))
+                        .orElseGet(() -> withoutBrokerReason(error));
             case NoSuchFileException missing ->
                 new CommandFailure(ExitCode.NOT_FOUND, "no such file: " + missing.getMessage(), "check the path");
             case AccessDeniedException denied ->
@@ -30,84 +35,80 @@ public final class ErrorMapper {
         };
     }
 
-    private static int exitCode(String reason) {
-        return switch (reason) {
-            case "UNKNOWN_TOPIC",
-                    "UNKNOWN_PARTITION",
-                    "UNKNOWN_BROKER",
-                    "UNKNOWN_GROUP",
-                    "UNKNOWN_USER",
-                    "UNKNOWN_TRANSACTIONAL_ID" -> ExitCode.NOT_FOUND;
-            case "TOPIC_EXISTS",
-                    "TOO_FEW_BROKERS",
-                    "QUORUM_AT_RISK",
-                    "WRONG_CLUSTER",
-                    "PRODUCER_FENCED",
-                    "GROUP_NOT_EMPTY",
-                    "GROUP_SUBSCRIBED_TO_TOPIC" -> ExitCode.CONFLICT;
-            case "INVALID_NAME",
-                    "INVALID_PARTITIONS",
-                    "INVALID_REPLICATION_FACTOR",
-                    "INVALID_CONFIG",
-                    "OFFSET_OUT_OF_RANGE",
-                    "INVALID_GROUP_ID",
-                    "INVALID_TRANSACTIONAL_ID",
-                    "INVALID_TRANSACTION_TIMEOUT",
-                    "INVALID_REQUEST" -> ExitCode.USAGE;
-            case "UNREACHABLE",
-                    "UNAVAILABLE",
-                    "DEADLINE_EXCEEDED",
-                    "TIMEOUT",
-                    "NO_LEADER",
-                    "NOT_LEADER",
-                    "QUORUM_LOST",
-                    "COMMIT_TIMEOUT",
-                    "SHUTTING_DOWN",
-                    "LEADERSHIP_LOST" -> ExitCode.UNAVAILABLE;
-            default -> ExitCode.FAILED;
+    /** The code is the client's own or the name of a gRPC status. */
+    private static CommandFailure withoutBrokerReason(BalsaException error) {
+        String message = message(error);
+        return switch (error.reason()) {
+            case "UNREACHABLE", "UNAVAILABLE" ->
+                new CommandFailure(ExitCode.UNAVAILABLE, message, "balsa up, or another --bootstrap");
+            case "DEADLINE_EXCEEDED", "TIMEOUT" -> new CommandFailure(ExitCode.UNAVAILABLE, message, CHECK_HEALTH);
+            case "UNIMPLEMENTED" -> new CommandFailure(ExitCode.FAILED, message, "again after upgrading every broker");
+            default -> new CommandFailure(ExitCode.FAILED, message, CHECK_HEALTH);
         };
     }
 
-    private static String advice(String reason) {
+    private static int exitCode(ErrorReason reason) {
         return switch (reason) {
-            case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION" -> "balsa topic list";
-            case "UNKNOWN_GROUP" -> "balsa group list";
-            case "UNKNOWN_USER" -> "balsa user list";
-            case "TOPIC_AUTHORIZATION_FAILED",
-                    "GROUP_AUTHORIZATION_FAILED",
-                    "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-                    "CLUSTER_AUTHORIZATION_FAILED" -> "balsa user whoami, and as an administrator balsa acl list";
-            case "UNKNOWN_BROKER" -> "balsa cluster status";
-            case "GROUP_NOT_EMPTY", "GROUP_SUBSCRIBED_TO_TOPIC" -> "balsa group describe, and stop its members";
-            case "UNKNOWN_TRANSACTIONAL_ID", "INVALID_TRANSACTIONAL_ID" -> "balsa transaction list";
-            case "PRODUCER_FENCED" -> "a transactional id that no other producer uses";
-            case "INVALID_TRANSACTION_TIMEOUT" ->
+            case TOPIC_EXISTS,
+                    TOO_FEW_BROKERS,
+                    QUORUM_AT_RISK,
+                    WRONG_CLUSTER,
+                    PRODUCER_FENCED,
+                    GROUP_NOT_EMPTY,
+                    GROUP_SUBSCRIBED_TO_TOPIC -> ExitCode.CONFLICT;
+            case INVALID_NAME,
+                    INVALID_PARTITIONS,
+                    INVALID_REPLICATION_FACTOR,
+                    INVALID_CONFIG,
+                    OFFSET_OUT_OF_RANGE,
+                    INVALID_GROUP_ID,
+                    INVALID_TRANSACTIONAL_ID,
+                    INVALID_TRANSACTION_TIMEOUT,
+                    INVALID_REQUEST -> ExitCode.USAGE;
+            case NO_LEADER, NOT_LEADER, QUORUM_LOST, COMMIT_TIMEOUT, SHUTTING_DOWN, LEADERSHIP_LOST ->
+                ExitCode.UNAVAILABLE;
+            default -> reason.code() == ErrorReason.Code.NOT_FOUND ? ExitCode.NOT_FOUND : ExitCode.FAILED;
+        };
+    }
+
+    private static String advice(ErrorReason reason) {
+        return switch (reason) {
+            case UNKNOWN_TOPIC, UNKNOWN_PARTITION -> "balsa topic list";
+            case UNKNOWN_GROUP -> "balsa group list";
+            case UNKNOWN_USER -> "balsa user list";
+            case TOPIC_AUTHORIZATION_FAILED,
+                    GROUP_AUTHORIZATION_FAILED,
+                    TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+                    CLUSTER_AUTHORIZATION_FAILED -> "balsa user whoami, and as an administrator balsa acl list";
+            case UNKNOWN_BROKER -> "balsa cluster status";
+            case GROUP_NOT_EMPTY, GROUP_SUBSCRIBED_TO_TOPIC -> "balsa group describe, and stop its members";
+            case UNKNOWN_TRANSACTIONAL_ID, INVALID_TRANSACTIONAL_ID -> "balsa transaction list";
+            case PRODUCER_FENCED -> "a transactional id that no other producer uses";
+            case INVALID_TRANSACTION_TIMEOUT ->
                 "a lower -X transaction.timeout.ms=MS, or a higher broker option transaction.max.timeout.ms";
-            case "TRANSACTION_ABORTED" ->
+            case TRANSACTION_ABORTED ->
                 "again; if the transaction timed out, with a higher -X transaction.timeout.ms=MS";
-            case "TOPIC_EXISTS" -> "another name, or balsa topic describe";
-            case "TOO_FEW_BROKERS", "INVALID_REPLICATION_FACTOR" ->
+            case TOPIC_EXISTS -> "another name, or balsa topic describe";
+            case TOO_FEW_BROKERS, INVALID_REPLICATION_FACTOR ->
                 "a lower --replication-factor, or more brokers (balsa cluster status)";
-            case "INVALID_NAME" -> "letters, digits, dot, underscore and hyphen, at most 249 of them";
-            case "INVALID_PARTITIONS" ->
+            case INVALID_NAME -> "letters, digits, dot, underscore and hyphen, at most 249 of them";
+            case INVALID_PARTITIONS ->
                 "a partition count within this limit; balsa topic list shows the current counts";
-            case "INVALID_CONFIG" -> "balsa topic describe, which shows the options and their values";
-            case "INVALID_RECORD" -> "--key-separator, if the topic is compacted";
-            case "POLICY_VIOLATION" -> "balsa topic describe, which shows the cleanup.policy";
-            case "OFFSET_OUT_OF_RANGE" -> "balsa topic offsets";
-            case "UNREACHABLE", "UNAVAILABLE" -> "balsa up, or another --bootstrap";
-            case "RECORD_TOO_LARGE" -> "smaller records, or a higher topic option max.message.bytes";
-            case "UNIMPLEMENTED" -> "again after upgrading every broker";
-            case "UNSUPPORTED_VERSION" ->
+            case INVALID_CONFIG -> "balsa topic describe, which shows the options and their values";
+            case INVALID_RECORD -> "--key-separator, if the topic is compacted";
+            case POLICY_VIOLATION -> "balsa topic describe, which shows the cleanup.policy";
+            case OFFSET_OUT_OF_RANGE -> "balsa topic offsets";
+            case RECORD_TOO_LARGE -> "smaller records, or a higher topic option max.message.bytes";
+            case UNSUPPORTED_VERSION ->
                 "again after upgrading every broker and raising the level with balsa cluster features";
-            case "WRONG_CLUSTER" -> "another --bootstrap";
-            case "CREDENTIALS_MISSING" -> "--cert FILE, --user NAME, --token-file FILE or --profile FILE";
-            case "CREDENTIALS_INVALID", "TOO_MANY_FAILED_LOGINS" -> "again with the correct credentials";
-            case "CREDENTIALS_EXPIRED" -> "again with a new certificate or token";
-            case "TLS_REQUIRED" -> "--ca FILE, or a --profile FILE that sets security.protocol";
-            case "TLS_HANDSHAKE_FAILED" ->
+            case WRONG_CLUSTER -> "another --bootstrap";
+            case CREDENTIALS_MISSING -> "--cert FILE, --user NAME, --token-file FILE or --profile FILE";
+            case CREDENTIALS_INVALID, TOO_MANY_FAILED_LOGINS -> "again with the correct credentials";
+            case CREDENTIALS_EXPIRED -> "again with a new certificate or token";
+            case TLS_REQUIRED -> "--ca FILE, or a --profile FILE that sets security.protocol";
+            case TLS_HANDSHAKE_FAILED ->
                 "another --ca FILE or --bootstrap; for a broker without TLS, -X security.protocol=PLAINTEXT";
-            default -> "balsa cluster health";
+            default -> CHECK_HEALTH;
         };
     }
 

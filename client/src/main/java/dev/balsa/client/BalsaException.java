@@ -1,5 +1,7 @@
 package dev.balsa.client;
 
+import dev.balsa.common.error.ErrorReason;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,14 @@ public class BalsaException extends RuntimeException {
     /** Returns the error code, for example {@code UNKNOWN_TOPIC}. */
     public final String reason() {
         return reason;
+    }
+
+    /**
+     * Returns {@link #reason} as a constant. Empty for a client-side code such as {@code TIMEOUT}, and for a reason of
+     * a later broker, which {@link #reason} reports as its gRPC status.
+     */
+    public final Optional<ErrorReason> errorReason() {
+        return ErrorReason.named(reason);
     }
 
     public final boolean isRetriable() {

@@ -2,11 +2,11 @@ package dev.balsa.console;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.http.BrokerAccess;
 import dev.balsa.broker.http.NodeAccess;
+import dev.balsa.common.error.ErrorReason;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -2,12 +2,12 @@ package dev.balsa.console;
 
 import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.fetch.FetchedRecords;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.common.compression.Decompressor;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;

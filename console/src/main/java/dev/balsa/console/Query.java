@@ -1,10 +1,10 @@
 package dev.balsa.console;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.error.ErrorReason;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;

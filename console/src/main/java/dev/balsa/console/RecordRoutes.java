@@ -1,9 +1,9 @@
 package dev.balsa.console;
 
 import dev.balsa.broker.api.fetch.FetchApi;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.RecordBatch;
 import java.nio.ByteBuffer;

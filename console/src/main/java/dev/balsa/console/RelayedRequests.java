@@ -4,8 +4,8 @@ import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Relay;
 import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.common.error.ErrorReason;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 

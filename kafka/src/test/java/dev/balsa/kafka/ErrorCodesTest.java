@@ -3,8 +3,8 @@ package dev.balsa.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import java.util.List;
 import java.util.Set;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.error.ErrorReason;
 
 /** Identifies this broker and its cluster. */
 public record BrokerIdentity(String clusterId, int brokerId) {

@@ -1,7 +1,7 @@
 package dev.balsa.broker.api;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.partition.produce.Acks;
+import dev.balsa.common.error.ErrorReason;
 import java.nio.ByteBuffer;
 import java.util.List;
 

@@ -1,12 +1,12 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerState;
@@ -14,6 +13,7 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;

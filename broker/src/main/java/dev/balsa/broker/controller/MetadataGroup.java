@@ -1,6 +1,5 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
@@ -15,6 +14,7 @@ import dev.balsa.broker.replication.statemachine.Request;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachine.Batch;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.membership.Configuration;

@@ -1,10 +1,10 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 

@@ -2,7 +2,6 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.controller.ControllerCommand.ReassignPartition;
 import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -15,6 +14,7 @@ import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.FeatureLevel;
@@ -20,6 +19,7 @@ import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.security.access.SecurityImage;
+import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;

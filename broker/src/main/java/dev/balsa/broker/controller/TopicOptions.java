@@ -1,11 +1,11 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.metadata.TopicOption;
 import dev.balsa.common.config.Suggestion;
+import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

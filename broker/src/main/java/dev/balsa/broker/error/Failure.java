@@ -1,5 +1,6 @@
 package dev.balsa.broker.error;
 
+import dev.balsa.common.error.ErrorReason;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;

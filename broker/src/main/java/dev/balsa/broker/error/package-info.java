@@ -1,6 +1,6 @@
 /**
- * Client-visible error codes and the types that carry them. Services, partitions and the controller depend on this
- * package, never the reverse.
+ * The types that carry an error reason to a client. Services, partitions and the controller depend on this package,
+ * never the reverse.
  */
 @NullMarked
 package dev.balsa.broker.error;

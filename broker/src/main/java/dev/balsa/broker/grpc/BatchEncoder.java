@@ -1,10 +1,10 @@
 package dev.balsa.broker.grpc;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.produce.ProducePolicy;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.ProducerStamp;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.grpc;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.Acl;
@@ -11,6 +10,7 @@ import dev.balsa.broker.security.access.PatternType;
 import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.security.access.ResourceType;
 import dev.balsa.broker.security.access.ScramUser;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AclEntry;
 import dev.balsa.proto.v1.AclOperationType;
 import dev.balsa.proto.v1.AclPatternType;

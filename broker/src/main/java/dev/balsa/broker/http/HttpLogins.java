@@ -1,12 +1,12 @@
 package dev.balsa.broker.http;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.Authenticator;
 import dev.balsa.broker.security.LoginSession;
 import dev.balsa.broker.security.access.Principal;
+import dev.balsa.common.error.ErrorReason;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.metadata;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.common.error.ErrorReason;
 
 /**
  * Validates topic names by Kafka's rule: 1 to 249 of {@code a-z A-Z 0-9 . _ -}, and neither {@code .} nor {@code ..}.

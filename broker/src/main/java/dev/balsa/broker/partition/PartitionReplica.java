@@ -1,6 +1,5 @@
 package dev.balsa.broker.partition;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.PartitionId;
@@ -35,6 +34,7 @@ import dev.balsa.broker.replication.reassignment.ReassignmentDriver;
 import dev.balsa.broker.replication.retention.DerivedState;
 import dev.balsa.broker.replication.retention.LogRetention;
 import dev.balsa.broker.replication.retention.SegmentPin;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.RaftGroupId;

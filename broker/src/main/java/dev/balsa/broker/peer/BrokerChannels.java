@@ -2,11 +2,11 @@ package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.peer.protocol.CallOrigin;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.common.error.ErrorReason;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;

@@ -1,10 +1,10 @@
 package dev.balsa.broker.security;
 
 import dev.balsa.broker.config.AuthenticationMethod;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.Principal;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.tls.HandshakeErrors;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

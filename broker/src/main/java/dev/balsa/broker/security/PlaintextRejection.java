@@ -1,6 +1,6 @@
 package dev.balsa.broker.security;
 
-import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.common.error.ErrorReason;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;

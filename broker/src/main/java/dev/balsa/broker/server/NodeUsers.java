@@ -1,10 +1,10 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.UserDirectory;
 import dev.balsa.broker.security.access.Principal;
+import dev.balsa.common.error.ErrorReason;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -2,7 +2,7 @@ package dev.balsa.broker.api;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.common.error.ErrorReason;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.controller.ControllerCommand.CreateTopic;
 import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerCapacity;
@@ -24,6 +23,7 @@ import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoReassignment;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.broker.testing.TestState;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.log.entry.ControlPayload;

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.ImageBuilder;
@@ -19,6 +18,7 @@ import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.security.access.SecurityImage;
+import dev.balsa.common.error.ErrorReason;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.OptionalLong;

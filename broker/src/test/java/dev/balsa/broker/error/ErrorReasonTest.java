@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.Reason;
+import io.grpc.Status;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,10 +25,16 @@ class ErrorReasonTest {
         }
         Set<String> registry = new TreeSet<>();
         for (ErrorReason reason : ErrorReason.values()) {
-            assertEquals("REASON_" + reason.name(), reason.wire().name());
-            assertTrue(registry.add(reason.wire().name()));
+            registry.add("REASON_" + reason);
         }
         assertEquals(contract, registry);
+    }
+
+    @Test
+    void statusCodesHaveTheNumbersOfGrpc() {
+        for (ErrorReason.Code code : ErrorReason.Code.values()) {
+            assertEquals(Status.Code.valueOf(code.name()).value(), code.value(), code.name());
+        }
     }
 
     @Test

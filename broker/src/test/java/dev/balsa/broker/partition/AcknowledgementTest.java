@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.produce.Acks;
@@ -19,6 +18,7 @@ import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.Produced;
 import dev.balsa.broker.testing.ReplicaFixture;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import java.util.List;

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.WritePipeline;
@@ -16,6 +15,7 @@ import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.MemoryProducerStates;
 import dev.balsa.broker.testing.Produced;
 import dev.balsa.broker.testing.ReplicaFixture;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import java.util.List;

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
@@ -15,6 +14,7 @@ import dev.balsa.broker.testing.FakeLogMaintenance;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
 import dev.balsa.broker.testing.TestRetention;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.retention.RetentionPlan;
 import dev.balsa.log.retention.RetentionPolicy;

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.config.BrokerKeys;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.Acks;
@@ -13,6 +12,7 @@ import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.Produced;
 import dev.balsa.broker.testing.ReplicaFixture;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
 import java.util.ArrayList;
 import java.util.List;

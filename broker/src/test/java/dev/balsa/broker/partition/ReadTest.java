@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
@@ -20,6 +19,7 @@ import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import java.nio.ByteBuffer;

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
@@ -15,6 +14,7 @@ import dev.balsa.broker.partition.producerstate.MarkerPayload;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.FakeRegistrar;
 import dev.balsa.broker.testing.ReplicaFixture;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.common.PartitionSettings;
@@ -17,6 +16,7 @@ import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.Produced;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.log.compaction.CompactedPrefix;
 import dev.balsa.raft.core.RejectReason;

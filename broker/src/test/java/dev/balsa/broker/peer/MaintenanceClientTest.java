@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.testing.TestContext;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.GetFeaturesRequest;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
 import io.grpc.Server;

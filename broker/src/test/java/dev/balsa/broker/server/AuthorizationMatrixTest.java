@@ -19,11 +19,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.client.admin.AclBinding;
 import dev.balsa.client.admin.AclBinding.Operation;
 import dev.balsa.client.admin.AclBinding.ResourceType;
 import dev.balsa.client.admin.NewTopic;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TransactionServiceGrpc;

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
-import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.ReassignPartitionRequest;
 import dev.balsa.proto.v1.TopicPartition;

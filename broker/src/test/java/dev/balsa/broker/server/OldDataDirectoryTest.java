@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.config.ConfigReader;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.testing.Batches;
@@ -13,6 +12,7 @@ import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.OffsetSpec;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.log.StoreInspection;
 import dev.balsa.log.io.FileIo;

@@ -3,8 +3,8 @@ package dev.balsa.broker.server;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.DescribeTransactionRequest;
 import dev.balsa.proto.v1.EndTransactionRequest;

@@ -8,7 +8,7 @@ import static dev.balsa.broker.server.TransactionCalls.write;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AbortTransactionRequest;
 import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.ListTransactionsRequest;

@@ -1,12 +1,12 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.produce.Registration;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.WorkloadContext;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.util.Map;

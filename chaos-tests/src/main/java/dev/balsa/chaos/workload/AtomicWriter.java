@@ -1,11 +1,11 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.CommittedWrite;
 import dev.balsa.proto.v1.OffsetCommit;
 import dev.balsa.proto.v1.TransactionOffsets;

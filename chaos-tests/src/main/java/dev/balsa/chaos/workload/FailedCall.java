@@ -3,7 +3,7 @@ package dev.balsa.chaos.workload;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
-import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.PartitionError;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;

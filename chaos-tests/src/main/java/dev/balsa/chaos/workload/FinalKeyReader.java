@@ -1,7 +1,7 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;

@@ -1,10 +1,10 @@
 package dev.balsa.chaos.workload;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.EndTransactionRequest;
 import dev.balsa.proto.v1.InitTransactionsRequest;

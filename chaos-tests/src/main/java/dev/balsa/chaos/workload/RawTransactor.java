@@ -1,8 +1,8 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.InitTransactionsRequest;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
 import dev.balsa.proto.v1.TransactionalProducer;

@@ -1,6 +1,6 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.PartitionError;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;

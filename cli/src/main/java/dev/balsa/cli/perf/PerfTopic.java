@@ -6,6 +6,7 @@ import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.NewTopic;
 import dev.balsa.client.admin.TopicDescription;
+import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Option;
@@ -47,7 +48,7 @@ final class PerfTopic {
         try {
             return admin.describeTopic(name);
         } catch (BalsaException e) {
-            if (!e.reason().equals("UNKNOWN_TOPIC")) {
+            if (e.errorReason().orElse(null) != ErrorReason.UNKNOWN_TOPIC) {
                 throw e;
             }
             admin.createTopic(new NewTopic(name, partitions, replicationFactor));

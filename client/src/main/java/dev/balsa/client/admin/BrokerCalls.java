@@ -87,7 +87,7 @@ final class BrokerCalls implements AutoCloseable {
         }
 
         BalsaException toException() {
-            return failure.toException(!ambiguous && isDefinite(failure));
+            return failure.toException(!ambiguous && failure.hasDefiniteReason());
         }
     }
 
@@ -118,7 +118,7 @@ final class BrokerCalls implements AutoCloseable {
                     if (error == null) {
                         return new Outcome<>(response, ambiguous);
                     }
-                    throw new AttemptFailedException(error, isDefinite(error));
+                    throw new AttemptFailedException(error, error.hasDefiniteReason());
                 } catch (AttemptFailedException failed) {
                     last = failed.failure;
                     if (!shouldRetry(last)) {
@@ -232,87 +232,9 @@ final class BrokerCalls implements AutoCloseable {
                 channels.discard(endpoint, channel);
             }
             // Nothing was sent if the connect failed, which gRPC reveals only through the cause.
-            boolean neverSent = isDefinite(failure) || e.getStatus().getCause() instanceof ConnectException;
+            boolean neverSent = failure.hasDefiniteReason() || e.getStatus().getCause() instanceof ConnectException;
             throw new AttemptFailedException(failure, neverSent);
         }
-    }
-
-    /** Returns whether the error guarantees that the request had no effect. */
-    private static boolean isDefinite(BrokerFailure failure) {
-        return switch (failure.reason()) {
-            case REASON_UNSPECIFIED, UNRECOGNIZED, REASON_COMMIT_TIMEOUT, REASON_LEADERSHIP_LOST, REASON_INTERNAL ->
-                false;
-            case REASON_NOT_LEADER,
-                    REASON_NO_LEADER,
-                    REASON_SHUTTING_DOWN,
-                    REASON_STALE_LEADER_EPOCH,
-                    REASON_QUORUM_LOST,
-                    REASON_UNKNOWN_TOPIC,
-                    REASON_UNKNOWN_PARTITION,
-                    REASON_TOPIC_EXISTS,
-                    REASON_INVALID_NAME,
-                    REASON_INVALID_PARTITIONS,
-                    REASON_INVALID_REPLICATION_FACTOR,
-                    REASON_TOO_FEW_BROKERS,
-                    REASON_INVALID_CONFIG,
-                    REASON_UNKNOWN_BROKER,
-                    REASON_QUORUM_AT_RISK,
-                    REASON_OFFSET_OUT_OF_RANGE,
-                    REASON_RECORD_TOO_LARGE,
-                    REASON_INVALID_RECORD,
-                    REASON_INVALID_TIMESTAMP,
-                    REASON_POLICY_VIOLATION,
-                    REASON_CORRUPT_BATCH,
-                    REASON_INVALID_REQUEST,
-                    REASON_OUT_OF_ORDER_SEQUENCE,
-                    REASON_PRODUCER_FENCED,
-                    REASON_UNKNOWN_PRODUCER,
-                    REASON_STREAM_PARTITION_FAILED,
-                    REASON_THROTTLED,
-                    REASON_DISK_FULL,
-                    REASON_UNSUPPORTED_VERSION,
-                    REASON_WRONG_CLUSTER,
-                    REASON_FAULT_INJECTION_OFF,
-                    REASON_CREDENTIALS_MISSING,
-                    REASON_CREDENTIALS_EXPIRED,
-                    REASON_TOO_MANY_FAILED_LOGINS,
-                    REASON_TLS_REQUIRED,
-                    REASON_TLS_HANDSHAKE_FAILED,
-                    REASON_AUTHENTICATION_UNAVAILABLE,
-                    REASON_CREDENTIALS_INVALID,
-                    REASON_TOPIC_AUTHORIZATION_FAILED,
-                    REASON_GROUP_AUTHORIZATION_FAILED,
-                    REASON_TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-                    REASON_CLUSTER_AUTHORIZATION_FAILED,
-                    REASON_UNKNOWN_USER,
-                    REASON_NOT_COORDINATOR,
-                    REASON_INVALID_GROUP_ID,
-                    REASON_UNKNOWN_GROUP,
-                    REASON_UNKNOWN_MEMBER,
-                    REASON_FENCED_MEMBER_EPOCH,
-                    REASON_STALE_MEMBER_EPOCH,
-                    REASON_FENCED_INSTANCE_ID,
-                    REASON_PARTITION_NOT_OWNED,
-                    REASON_GROUP_FULL,
-                    REASON_GROUP_NOT_EMPTY,
-                    REASON_INVALID_SESSION_TIMEOUT,
-                    REASON_UNSUPPORTED_ASSIGNOR,
-                    REASON_REBALANCE_IN_PROGRESS,
-                    REASON_ILLEGAL_GENERATION,
-                    REASON_INCONSISTENT_GROUP_PROTOCOL,
-                    REASON_INVALID_PATTERN,
-                    REASON_OFFSET_METADATA_TOO_LARGE,
-                    REASON_GROUP_SUBSCRIBED_TO_TOPIC,
-                    REASON_INVALID_TRANSACTIONAL_ID,
-                    REASON_UNKNOWN_TRANSACTIONAL_ID,
-                    REASON_INVALID_TRANSACTION_TIMEOUT,
-                    REASON_TRANSACTION_ABORTED,
-                    REASON_INVALID_TRANSACTION_STATE,
-                    REASON_TRANSACTION_TOO_LARGE,
-                    REASON_UNSTABLE_OFFSET,
-                    REASON_OFFSET_MISMATCH,
-                    REASON_SEQUENCE_REUSED -> true;
-        };
     }
 
     private void backOff(long delayMs, long deadlineNanos, BrokerFailure last) {

@@ -26,12 +26,14 @@ import dev.balsa.client.TransactionalIdAuthorizationException;
 import dev.balsa.client.TransactionalIdNotFoundException;
 import dev.balsa.client.UnknownTopicOrPartitionException;
 import dev.balsa.client.UnsupportedVersionException;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.tls.HandshakeErrors;
 import dev.balsa.proto.v1.LeaderHint;
 import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.proto.v1.Reason;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -150,83 +152,13 @@ public record BrokerFailure(
     /** Returns whether a retry may succeed, possibly on another broker. The producer applies additional rules. */
     public boolean isRetriable() {
         return switch (reason) {
-            case REASON_NOT_LEADER,
-                    REASON_NOT_COORDINATOR,
-                    REASON_NO_LEADER,
-                    REASON_SHUTTING_DOWN,
-                    REASON_STALE_LEADER_EPOCH,
-                    REASON_QUORUM_LOST,
-                    REASON_COMMIT_TIMEOUT,
-                    REASON_LEADERSHIP_LOST,
-                    REASON_STREAM_PARTITION_FAILED,
-                    REASON_THROTTLED,
-                    REASON_AUTHENTICATION_UNAVAILABLE,
-                    REASON_DISK_FULL,
-                    REASON_UNSTABLE_OFFSET,
-                    // New topics propagate to brokers asynchronously.
-                    REASON_UNKNOWN_TOPIC,
-                    REASON_UNKNOWN_PARTITION,
-                    // The batch was corrupted in transit.
-                    REASON_CORRUPT_BATCH,
-                    // A broker with a failed disk shuts down, and another takes over.
-                    REASON_INTERNAL -> true;
-            case REASON_TOPIC_EXISTS,
-                    REASON_INVALID_NAME,
-                    REASON_INVALID_PARTITIONS,
-                    REASON_INVALID_REPLICATION_FACTOR,
-                    REASON_TOO_FEW_BROKERS,
-                    REASON_INVALID_CONFIG,
-                    REASON_UNKNOWN_BROKER,
-                    REASON_QUORUM_AT_RISK,
-                    REASON_OFFSET_OUT_OF_RANGE,
-                    REASON_RECORD_TOO_LARGE,
-                    REASON_INVALID_RECORD,
-                    REASON_INVALID_TIMESTAMP,
-                    REASON_POLICY_VIOLATION,
-                    REASON_INVALID_REQUEST,
-                    REASON_OUT_OF_ORDER_SEQUENCE,
-                    REASON_PRODUCER_FENCED,
-                    REASON_UNKNOWN_PRODUCER,
-                    REASON_UNSUPPORTED_VERSION,
-                    REASON_WRONG_CLUSTER,
-                    REASON_FAULT_INJECTION_OFF,
-                    REASON_CREDENTIALS_MISSING,
-                    REASON_CREDENTIALS_EXPIRED,
-                    REASON_TOO_MANY_FAILED_LOGINS,
-                    REASON_TLS_REQUIRED,
-                    REASON_TLS_HANDSHAKE_FAILED,
-                    REASON_CREDENTIALS_INVALID,
-                    REASON_TOPIC_AUTHORIZATION_FAILED,
-                    REASON_GROUP_AUTHORIZATION_FAILED,
-                    REASON_TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-                    REASON_CLUSTER_AUTHORIZATION_FAILED,
-                    REASON_UNKNOWN_USER,
-                    REASON_INVALID_GROUP_ID,
-                    REASON_UNKNOWN_GROUP,
-                    REASON_UNKNOWN_MEMBER,
-                    REASON_FENCED_MEMBER_EPOCH,
-                    REASON_STALE_MEMBER_EPOCH,
-                    REASON_FENCED_INSTANCE_ID,
-                    REASON_PARTITION_NOT_OWNED,
-                    REASON_GROUP_FULL,
-                    REASON_GROUP_NOT_EMPTY,
-                    REASON_INVALID_SESSION_TIMEOUT,
-                    REASON_UNSUPPORTED_ASSIGNOR,
-                    REASON_REBALANCE_IN_PROGRESS,
-                    REASON_ILLEGAL_GENERATION,
-                    REASON_INCONSISTENT_GROUP_PROTOCOL,
-                    REASON_INVALID_PATTERN,
-                    REASON_OFFSET_METADATA_TOO_LARGE,
-                    REASON_GROUP_SUBSCRIBED_TO_TOPIC,
-                    REASON_INVALID_TRANSACTIONAL_ID,
-                    REASON_UNKNOWN_TRANSACTIONAL_ID,
-                    REASON_INVALID_TRANSACTION_TIMEOUT,
-                    REASON_TRANSACTION_ABORTED,
-                    REASON_INVALID_TRANSACTION_STATE,
-                    REASON_TRANSACTION_TOO_LARGE,
-                    REASON_OFFSET_MISMATCH,
-                    REASON_SEQUENCE_REUSED -> false;
-            case REASON_UNSPECIFIED, UNRECOGNIZED -> isRetriable(code);
+            // New topics propagate to brokers asynchronously.
+            case REASON_UNKNOWN_TOPIC, REASON_UNKNOWN_PARTITION -> true;
+            // The batch was corrupted in transit.
+            case REASON_CORRUPT_BATCH -> true;
+            // A broker with a failed disk shuts down, and another takes over.
+            case REASON_INTERNAL -> true;
+            default -> knownReason().map(ErrorReason::isRetriable).orElseGet(() -> isRetriable(code));
         };
     }
 
@@ -245,10 +177,22 @@ public record BrokerFailure(
         };
     }
 
+    /** Returns whether the reason alone guarantees that the request had no effect. An unknown reason does not. */
+    public boolean hasDefiniteReason() {
+        return knownReason().map(ErrorReason::isDefinite).orElse(false);
+    }
+
+    private Optional<ErrorReason> knownReason() {
+        return hasKnownReason() ? ErrorReason.named(reasonName()) : Optional.empty();
+    }
+
+    private boolean hasKnownReason() {
+        return reason != Reason.REASON_UNSPECIFIED && reason != Reason.UNRECOGNIZED;
+    }
+
     /** Returns the stable error code: the broker's reason, or else the gRPC status code. */
     public String reasonName() {
-        boolean isNamed = reason != Reason.REASON_UNSPECIFIED && reason != Reason.UNRECOGNIZED;
-        return isNamed ? reason.name().substring(REASON_PREFIX.length()) : code.toString();
+        return hasKnownReason() ? reason.name().substring(REASON_PREFIX.length()) : code.toString();
     }
 
     /** Returns the exception, of the type that Kafka's client throws for this error where one exists. */
@@ -257,38 +201,42 @@ public record BrokerFailure(
         if (isAuthentication()) {
             return new AuthenticationException(name, message, notWritten);
         }
-        return switch (name) {
-            case "INVALID_NAME" -> new InvalidTopicException(message, notWritten);
-            case "TOPIC_EXISTS" -> new TopicExistsException(message, notWritten);
-            case "INVALID_PARTITIONS" -> new InvalidPartitionsException(message, notWritten);
-            case "INVALID_REPLICATION_FACTOR", "TOO_FEW_BROKERS" ->
+        return switch (reason) {
+            case REASON_INVALID_NAME -> new InvalidTopicException(message, notWritten);
+            case REASON_TOPIC_EXISTS -> new TopicExistsException(message, notWritten);
+            case REASON_INVALID_PARTITIONS -> new InvalidPartitionsException(message, notWritten);
+            case REASON_INVALID_REPLICATION_FACTOR, REASON_TOO_FEW_BROKERS ->
                 new InvalidReplicationFactorException(name, message, notWritten);
-            case "INVALID_CONFIG" -> new InvalidConfigurationException(message, notWritten);
-            case "INVALID_RECORD" -> new InvalidRecordException(message, notWritten);
-            case "INVALID_TIMESTAMP" -> new InvalidTimestampException(message, notWritten);
-            case "RECORD_TOO_LARGE" -> new RecordTooLargeException(message, notWritten);
-            case "PRODUCER_FENCED" -> new ProducerFencedException(message, notWritten);
-            case "TRANSACTION_ABORTED" -> new TransactionAbortedException(message, notWritten);
-            case "INVALID_TRANSACTION_STATE" -> new InvalidTxnStateException(message, notWritten);
-            case "INVALID_TRANSACTION_TIMEOUT" -> new InvalidTxnTimeoutException(message, notWritten);
-            case "UNKNOWN_TRANSACTIONAL_ID" -> new TransactionalIdNotFoundException(message, notWritten);
-            case "OUT_OF_ORDER_SEQUENCE", "UNKNOWN_PRODUCER" ->
+            case REASON_INVALID_CONFIG -> new InvalidConfigurationException(message, notWritten);
+            case REASON_INVALID_RECORD -> new InvalidRecordException(message, notWritten);
+            case REASON_INVALID_TIMESTAMP -> new InvalidTimestampException(message, notWritten);
+            case REASON_RECORD_TOO_LARGE -> new RecordTooLargeException(message, notWritten);
+            case REASON_PRODUCER_FENCED -> new ProducerFencedException(message, notWritten);
+            case REASON_TRANSACTION_ABORTED -> new TransactionAbortedException(message, notWritten);
+            case REASON_INVALID_TRANSACTION_STATE -> new InvalidTxnStateException(message, notWritten);
+            case REASON_INVALID_TRANSACTION_TIMEOUT -> new InvalidTxnTimeoutException(message, notWritten);
+            case REASON_UNKNOWN_TRANSACTIONAL_ID -> new TransactionalIdNotFoundException(message, notWritten);
+            case REASON_OUT_OF_ORDER_SEQUENCE, REASON_UNKNOWN_PRODUCER ->
                 new OutOfOrderSequenceException(name, message, notWritten);
-            case "UNSUPPORTED_VERSION" -> new UnsupportedVersionException(message, notWritten);
-            case "TOPIC_AUTHORIZATION_FAILED" -> new TopicAuthorizationException(message, notWritten);
-            case "GROUP_AUTHORIZATION_FAILED" -> new GroupAuthorizationException(message, notWritten);
-            case "TRANSACTIONAL_ID_AUTHORIZATION_FAILED" ->
+            case REASON_UNSUPPORTED_VERSION -> new UnsupportedVersionException(message, notWritten);
+            case REASON_TOPIC_AUTHORIZATION_FAILED -> new TopicAuthorizationException(message, notWritten);
+            case REASON_GROUP_AUTHORIZATION_FAILED -> new GroupAuthorizationException(message, notWritten);
+            case REASON_TRANSACTIONAL_ID_AUTHORIZATION_FAILED ->
                 new TransactionalIdAuthorizationException(message, notWritten);
-            case "CLUSTER_AUTHORIZATION_FAILED" -> new ClusterAuthorizationException(message, notWritten);
-            case "UNKNOWN_GROUP" -> new GroupIdNotFoundException(message, notWritten);
-            case "GROUP_NOT_EMPTY" -> new GroupNotEmptyException(message, notWritten);
-            case "UNKNOWN_TOPIC", "UNKNOWN_PARTITION" ->
+            case REASON_CLUSTER_AUTHORIZATION_FAILED -> new ClusterAuthorizationException(message, notWritten);
+            case REASON_UNKNOWN_GROUP -> new GroupIdNotFoundException(message, notWritten);
+            case REASON_GROUP_NOT_EMPTY -> new GroupNotEmptyException(message, notWritten);
+            case REASON_UNKNOWN_TOPIC, REASON_UNKNOWN_PARTITION ->
                 new UnknownTopicOrPartitionException(name, message, notWritten);
-            case "COMMIT_TIMEOUT", "DEADLINE_EXCEEDED" -> new ClientTimeoutException(name, message, notWritten);
-            default ->
-                isRetriable()
+            case REASON_COMMIT_TIMEOUT -> new ClientTimeoutException(name, message, notWritten);
+            default -> {
+                if (!hasKnownReason() && code == Status.Code.DEADLINE_EXCEEDED) {
+                    yield new ClientTimeoutException(name, message, notWritten);
+                }
+                yield isRetriable()
                         ? new RetriableException(name, message, notWritten, null)
                         : new BalsaException(name, message, false, notWritten, null);
+            }
         };
     }
 }

@@ -1,7 +1,6 @@
 package dev.balsa.kafka.admin;
 
 import dev.balsa.broker.api.admin.SecurityApi;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.Acl;
@@ -10,6 +9,7 @@ import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AclPermission;
 import dev.balsa.broker.security.access.PatternType;
 import dev.balsa.broker.security.access.ResourceType;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;

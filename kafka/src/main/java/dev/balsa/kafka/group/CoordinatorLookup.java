@@ -1,9 +1,9 @@
 package dev.balsa.kafka.group;
 
 import dev.balsa.broker.api.routing.CoordinatorLocation;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.List;

@@ -1,8 +1,12 @@
 package dev.balsa.kafka.protocol;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.common.error.ErrorReason;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -10,6 +14,9 @@ import org.apache.kafka.common.protocol.Errors;
  * kind of request has a translation of its own.
  */
 public final class KafkaErrors {
+    private static final Map<String, Errors> BY_NAME =
+            Arrays.stream(Errors.values()).collect(Collectors.toUnmodifiableMap(Errors::name, Function.identity()));
+
     private KafkaErrors() {}
 
     /** Returns the failure behind the exception of a future, and logs an unexpected one. */
@@ -17,6 +24,7 @@ public final class KafkaErrors {
         return Futures.failure(thrown);
     }
 
+    /** A reason that is not listed here gets the code of the same name, or else a generic one. */
     public static Errors of(Failure failure) {
         return switch (failure.reason()) {
             case NOT_LEADER, NO_LEADER, SHUTTING_DOWN, QUORUM_LOST, LEADERSHIP_LOST, STREAM_PARTITION_FAILED ->
@@ -29,46 +37,26 @@ public final class KafkaErrors {
             case UNKNOWN_TOPIC, UNKNOWN_PARTITION -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
             case TOPIC_EXISTS -> Errors.TOPIC_ALREADY_EXISTS;
             case INVALID_NAME -> Errors.INVALID_TOPIC_EXCEPTION;
-            case INVALID_PARTITIONS -> Errors.INVALID_PARTITIONS;
-            case INVALID_REPLICATION_FACTOR, TOO_FEW_BROKERS -> Errors.INVALID_REPLICATION_FACTOR;
-            case INVALID_CONFIG -> Errors.INVALID_CONFIG;
-            case POLICY_VIOLATION -> Errors.POLICY_VIOLATION;
-            case OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
+            case TOO_FEW_BROKERS -> Errors.INVALID_REPLICATION_FACTOR;
             case RECORD_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
-            case INVALID_RECORD -> Errors.INVALID_RECORD;
             case CORRUPT_BATCH -> Errors.CORRUPT_MESSAGE;
-            case INVALID_TIMESTAMP -> Errors.INVALID_TIMESTAMP;
             case OUT_OF_ORDER_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
             case UNKNOWN_PRODUCER -> Errors.UNKNOWN_PRODUCER_ID;
             case PRODUCER_FENCED, TRANSACTION_ABORTED -> Errors.INVALID_PRODUCER_EPOCH;
-            case UNSUPPORTED_VERSION -> Errors.UNSUPPORTED_VERSION;
-            case NOT_COORDINATOR -> Errors.NOT_COORDINATOR;
-            case INVALID_GROUP_ID -> Errors.INVALID_GROUP_ID;
             case UNKNOWN_GROUP -> Errors.GROUP_ID_NOT_FOUND;
             case UNKNOWN_MEMBER -> Errors.UNKNOWN_MEMBER_ID;
-            case FENCED_MEMBER_EPOCH -> Errors.FENCED_MEMBER_EPOCH;
-            case STALE_MEMBER_EPOCH, PARTITION_NOT_OWNED -> Errors.STALE_MEMBER_EPOCH;
-            case FENCED_INSTANCE_ID -> Errors.FENCED_INSTANCE_ID;
-            case REBALANCE_IN_PROGRESS -> Errors.REBALANCE_IN_PROGRESS;
-            case ILLEGAL_GENERATION -> Errors.ILLEGAL_GENERATION;
-            case INCONSISTENT_GROUP_PROTOCOL -> Errors.INCONSISTENT_GROUP_PROTOCOL;
+            case PARTITION_NOT_OWNED -> Errors.STALE_MEMBER_EPOCH;
             case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
             case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
-            case INVALID_SESSION_TIMEOUT -> Errors.INVALID_SESSION_TIMEOUT;
-            case UNSUPPORTED_ASSIGNOR -> Errors.UNSUPPORTED_ASSIGNOR;
             case INVALID_PATTERN -> Errors.INVALID_REGULAR_EXPRESSION;
-            case OFFSET_METADATA_TOO_LARGE -> Errors.OFFSET_METADATA_TOO_LARGE;
-            case GROUP_SUBSCRIBED_TO_TOPIC -> Errors.GROUP_SUBSCRIBED_TO_TOPIC;
             case UNKNOWN_TRANSACTIONAL_ID -> Errors.INVALID_PRODUCER_ID_MAPPING;
-            case INVALID_TRANSACTION_TIMEOUT -> Errors.INVALID_TRANSACTION_TIMEOUT;
             case INVALID_TRANSACTION_STATE -> Errors.INVALID_TXN_STATE;
             case UNSTABLE_OFFSET -> Errors.UNSTABLE_OFFSET_COMMIT;
-            case TOPIC_AUTHORIZATION_FAILED -> Errors.TOPIC_AUTHORIZATION_FAILED;
-            case GROUP_AUTHORIZATION_FAILED -> Errors.GROUP_AUTHORIZATION_FAILED;
-            case TRANSACTIONAL_ID_AUTHORIZATION_FAILED -> Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-            case CLUSTER_AUTHORIZATION_FAILED -> Errors.CLUSTER_AUTHORIZATION_FAILED;
             case INTERNAL -> Errors.UNKNOWN_SERVER_ERROR;
-            default -> failure.reason().isRetriable() ? Errors.REQUEST_TIMED_OUT : Errors.INVALID_REQUEST;
+            default ->
+                BY_NAME.getOrDefault(
+                        failure.reason().name(),
+                        failure.reason().isRetriable() ? Errors.REQUEST_TIMED_OUT : Errors.INVALID_REQUEST);
         };
     }
 

@@ -1,9 +1,9 @@
 package dev.balsa.kafka.security;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.LoginSession;
+import dev.balsa.common.error.ErrorReason;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.concurrent.CompletableFuture;

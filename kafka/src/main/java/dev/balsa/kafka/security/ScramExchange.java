@@ -2,13 +2,13 @@ package dev.balsa.kafka.security;
 
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.LoginThrottle;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
+import dev.balsa.common.error.ErrorReason;
 import java.security.NoSuchAlgorithmException;
 import java.util.Map;
 import java.util.Objects;

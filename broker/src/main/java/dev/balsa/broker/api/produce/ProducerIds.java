@@ -1,9 +1,9 @@
 package dev.balsa.broker.api.produce;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.common.error.ErrorReason;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 

@@ -3,13 +3,13 @@ package dev.balsa.broker.api.routing;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.controller.ControllerCommand;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.security.access.SecurityImage;
+import dev.balsa.common.error.ErrorReason;
 import java.time.InstantSource;
 
 /**

@@ -1,10 +1,10 @@
 package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;

@@ -2,12 +2,12 @@ package dev.balsa.broker.cluster.recovery;
 
 import dev.balsa.broker.controller.Controller;
 import dev.balsa.broker.controller.ControllerCommand;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord.PartitionCut;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.cluster.recovery;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.MetadataRecordBatch;
@@ -9,6 +8,7 @@ import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.ReplicaRecovery;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.replication.statemachine.RecordProposal;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.cluster.session;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -8,6 +7,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.broker.replication.DiskStats;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.Set;
 import java.util.TreeSet;

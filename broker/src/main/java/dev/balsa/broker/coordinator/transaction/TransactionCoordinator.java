@@ -2,11 +2,11 @@ package dev.balsa.broker.coordinator.transaction;
 
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.RecordValues;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.GroupListener;

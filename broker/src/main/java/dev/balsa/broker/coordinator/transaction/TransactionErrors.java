@@ -1,10 +1,10 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.metadata.TransactionIdentity;
+import dev.balsa.common.error.ErrorReason;
 
 /** The errors of the transaction coordinator. */
 final class TransactionErrors {

@@ -1,9 +1,9 @@
 package dev.balsa.broker.grpc.limits;
 
 import dev.balsa.broker.api.memory.MemoryAccount;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.http.metrics;
 
 import dev.balsa.broker.api.RequestObserver;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.partition.produce.Acks;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import io.prometheus.metrics.core.metrics.Counter;

@@ -1,9 +1,9 @@
 package dev.balsa.broker.partition.common;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
 

@@ -1,8 +1,8 @@
 package dev.balsa.broker.partition.fetch;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.common.Callbacks;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.raft.runtime.ReadCallback;

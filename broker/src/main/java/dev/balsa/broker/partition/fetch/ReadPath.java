@@ -1,6 +1,5 @@
 package dev.balsa.broker.partition.fetch;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.Callbacks;
@@ -9,6 +8,7 @@ import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.producerstate.AbortedBatches;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.OpenTransaction;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;

@@ -1,10 +1,10 @@
 package dev.balsa.broker.partition.produce;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.common.compression.Decompressor;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.BatchStamp;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;

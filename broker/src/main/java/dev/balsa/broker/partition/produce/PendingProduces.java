@@ -1,8 +1,8 @@
 package dev.balsa.broker.partition.produce;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.common.Callbacks;
+import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.partition.produce;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.metadata.TransactionMarker;
@@ -12,6 +11,7 @@ import dev.balsa.broker.partition.producerstate.MarkerPayload;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.partition.producerstate.WrittenBatch;
 import dev.balsa.broker.replication.retention.ControlProposal;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.log.entry.ControlPayload;

@@ -1,6 +1,5 @@
 package dev.balsa.broker.partition.produce;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.FeatureLevel;
@@ -10,6 +9,7 @@ import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicOption;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
 import java.util.Map;
 

@@ -1,10 +1,10 @@
 package dev.balsa.broker.partition.produce;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.ProducerState;
 import dev.balsa.broker.partition.producerstate.WrittenBatch;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.ProducerStamp;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

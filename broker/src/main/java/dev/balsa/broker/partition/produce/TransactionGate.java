@@ -1,12 +1,12 @@
 package dev.balsa.broker.partition.produce;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.CommittedTransactions;
 import dev.balsa.broker.partition.producerstate.OpenTransaction;
 import dev.balsa.broker.partition.producerstate.TransactionState;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
 import java.util.Collections;

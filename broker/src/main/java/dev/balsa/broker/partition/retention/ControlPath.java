@@ -1,11 +1,11 @@
 package dev.balsa.broker.partition.retention;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.produce.ProducePath;
 import dev.balsa.broker.replication.retention.ControlLog;
 import dev.balsa.broker.replication.retention.ControlProposal;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;

@@ -5,9 +5,9 @@ import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.LeaderHint;
 import dev.balsa.proto.v1.PartitionError;
 import io.grpc.Metadata;
@@ -37,6 +37,8 @@ public final class GrpcErrors {
 
     static final String DEFINITE = "definitely_not_written";
 
+    private static final String DOMAIN = "balsa";
+
     /** A status travels twice in the trailers, once escaped, and clients accept 8 KiB of them. */
     private static final int MAX_MESSAGE_BYTES = 1_200;
 
@@ -50,7 +52,7 @@ public final class GrpcErrors {
     public static StatusRuntimeException toException(Failure failure) {
         ErrorInfo.Builder info = ErrorInfo.newBuilder()
                 .setReason(failure.reason().name())
-                .setDomain(ErrorReason.DOMAIN)
+                .setDomain(DOMAIN)
                 .putMetadata(DEFINITE, Boolean.toString(failure.definitelyNotWritten()));
         failure.metadata().forEach((key, value) -> info.putMetadata(key, shorten(value, MAX_DETAIL_BYTES)));
         Metadata trailers = new Metadata();
@@ -130,8 +132,7 @@ public final class GrpcErrors {
      * The inverse of {@link #toPartitionError}. An unknown reason becomes {@code INTERNAL}, with an unknown outcome.
      */
     public static Failure toFailure(PartitionError error) {
-        ErrorReason known = reasonOf(error.getReason());
-        ErrorReason reason = known == null ? ErrorReason.INTERNAL : known;
+        ErrorReason reason = ErrorReason.named(error.getReason()).orElse(ErrorReason.INTERNAL);
         LeaderHint hint = error.getLeader();
         return new Failure(
                 reason,
@@ -153,7 +154,8 @@ public final class GrpcErrors {
     public static Failure ofForwarded(Throwable thrown, int brokerId) {
         Status status = Status.fromThrowable(thrown);
         ErrorInfo info = errorInfo(thrown);
-        ErrorReason reason = info == null ? null : reasonOf(info.getReason());
+        ErrorReason reason =
+                info == null ? null : ErrorReason.named(info.getReason()).orElse(null);
         if (info != null && reason != null) {
             boolean definite =
                     Boolean.parseBoolean(info.getMetadataOrDefault(DEFINITE, "false")) && reason.isDefinite();
@@ -197,15 +199,6 @@ public final class GrpcErrors {
                 } catch (com.google.protobuf.InvalidProtocolBufferException e) {
                     LOG.warn("Cannot parse the error details from another broker", e);
                 }
-            }
-        }
-        return null;
-    }
-
-    private static @Nullable ErrorReason reasonOf(String name) {
-        for (ErrorReason reason : ErrorReason.values()) {
-            if (reason.name().equals(name)) {
-                return reason;
             }
         }
         return null;

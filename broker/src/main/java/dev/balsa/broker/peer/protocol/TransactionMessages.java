@@ -2,11 +2,11 @@ package dev.balsa.broker.peer.protocol;
 
 import dev.balsa.broker.api.transaction.TransactionApi;
 import dev.balsa.broker.api.transaction.TransactionDescription;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.ListTransactionsResponse;
 import dev.balsa.proto.v1.TransactionState;
 import dev.balsa.proto.v1.TransactionalProducer;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.replication.statemachine;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
 
 /**

@@ -1,6 +1,6 @@
 package dev.balsa.broker.security.access;
 
-import dev.balsa.broker.error.ErrorReason;
+import dev.balsa.common.error.ErrorReason;
 import java.util.EnumSet;
 import java.util.Set;
 

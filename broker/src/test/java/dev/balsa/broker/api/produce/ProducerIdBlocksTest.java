@@ -2,11 +2,11 @@ package dev.balsa.broker.api.produce;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.broker.replication.DiskStats;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;

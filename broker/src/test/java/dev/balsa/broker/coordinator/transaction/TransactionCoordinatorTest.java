@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
@@ -19,6 +18,7 @@ import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoReassignment;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.broker.testing.TestState;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;

@@ -3,12 +3,12 @@ package dev.balsa.broker.partition.produce;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.MemoryProducerStates;
 import dev.balsa.broker.testing.Produced;
 import dev.balsa.broker.testing.ReplicaFixture;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatch;

@@ -1,10 +1,10 @@
 package dev.balsa.broker.coordinator.group.assign;
 
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.error.ErrorReason;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;

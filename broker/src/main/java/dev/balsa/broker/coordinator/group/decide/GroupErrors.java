@@ -2,10 +2,10 @@ package dev.balsa.broker.coordinator.group.decide;
 
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.error.ErrorReason;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the errors with which the coordinator rejects requests. */

@@ -1,9 +1,9 @@
 package dev.balsa.broker.coordinator.group.decide;
 
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.error.ErrorReason;
 import java.nio.charset.StandardCharsets;
 
 /** Validates group names: 1 to 249 bytes of UTF-8 without control characters. */

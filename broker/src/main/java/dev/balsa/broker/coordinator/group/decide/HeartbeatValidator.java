@@ -3,9 +3,9 @@ package dev.balsa.broker.coordinator.group.decide;
 import dev.balsa.broker.coordinator.group.assign.Assignor;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.Subscription;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.error.ErrorReason;
 import org.jspecify.annotations.Nullable;
 
 /** Validates heartbeats and fills in server-side defaults. */

@@ -1,9 +1,9 @@
 package dev.balsa.broker.coordinator.group.host;
 
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

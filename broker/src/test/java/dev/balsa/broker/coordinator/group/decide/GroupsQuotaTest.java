@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
-import dev.balsa.broker.error.ErrorReason;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
