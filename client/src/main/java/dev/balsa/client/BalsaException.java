@@ -49,6 +49,7 @@ public class BalsaException extends RuntimeException {
         return ErrorReason.named(reason);
     }
 
+    /** Returns whether repeating the call may succeed. Check {@link #definitelyNotWritten} before repeating a write. */
     public final boolean isRetriable() {
         return retriable;
     }

@@ -23,6 +23,7 @@ public final class CorruptRecordException extends BalsaException {
         this.offset = offset;
     }
 
+    /** Returns the partition of the corrupt batch. */
     public TopicPartition partition() {
         return partition;
     }

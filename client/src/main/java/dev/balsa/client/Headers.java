@@ -71,6 +71,7 @@ public final class Headers implements Iterable<Header> {
         return headers.stream().filter(header -> header.key().equals(key)).toList();
     }
 
+    /** Returns a new array of all headers, in the order in which they were added. */
     public Header[] toArray() {
         return headers.toArray(new Header[0]);
     }

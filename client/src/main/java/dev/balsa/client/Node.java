@@ -14,10 +14,12 @@ public record Node(int id, String host, int port, @Nullable String rack) {
         this(id, host, port, null);
     }
 
+    /** Returns the broker id in decimal. */
     public String idString() {
         return Integer.toString(id);
     }
 
+    /** Returns whether the broker is configured with a rack. */
     public boolean hasRack() {
         return rack != null;
     }

@@ -19,6 +19,7 @@ public final class MaintenanceAdmin {
         this.calls = calls;
     }
 
+    /** Returns the cluster's feature level and the levels that each broker supports. */
     public FeatureDescription describeFeatures() {
         GetFeaturesResponse response =
                 call(MaintenanceServiceGrpc.getGetFeaturesMethod(), GetFeaturesRequest.getDefaultInstance());

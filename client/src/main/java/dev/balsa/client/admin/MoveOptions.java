@@ -15,6 +15,7 @@ public record MoveOptions(OptionalLong throttleBytesPerSecond, boolean dryRun) {
 
     public static final MoveOptions DRY_RUN = new MoveOptions(OptionalLong.empty(), true);
 
+    /** Returns options that limit each broker to copying this many bytes per second. */
     public static MoveOptions throttled(long bytesPerSecond) {
         return new MoveOptions(OptionalLong.of(bytesPerSecond), false);
     }

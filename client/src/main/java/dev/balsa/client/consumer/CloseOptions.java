@@ -22,6 +22,7 @@ public final class CloseOptions {
 
     private CloseOptions() {}
 
+    /** Returns new options with this timeout, or the default for null. */
     public static CloseOptions timeout(@Nullable Duration timeout) {
         return new CloseOptions().withTimeout(timeout);
     }
@@ -31,10 +32,12 @@ public final class CloseOptions {
         return Optional.ofNullable(timeout);
     }
 
+    /** Returns new options with this operation and the default timeout. */
     public static CloseOptions groupMembershipOperation(GroupMembershipOperation operation) {
         return new CloseOptions().withGroupMembershipOperation(operation);
     }
 
+    /** Returns whether the consumer leaves its group when it closes. */
     public GroupMembershipOperation groupMembershipOperation() {
         return operation;
     }

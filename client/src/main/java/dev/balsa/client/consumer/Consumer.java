@@ -75,6 +75,7 @@ public interface Consumer<K, V> extends Closeable {
      */
     void assign(Collection<TopicPartition> partitions);
 
+    /** Returns the partitions that were assigned by hand or by the group; empty until the first rebalance completes. */
     Set<TopicPartition> assignment();
 
     /**
@@ -232,8 +233,10 @@ public interface Consumer<K, V> extends Closeable {
     /** Suspends consumption of these partitions until {@link #resume}. Buffered records are kept. */
     void pause(Collection<TopicPartition> partitions);
 
+    /** Lets later polls return records of these assigned partitions again. Has no effect on one that is not paused. */
     void resume(Collection<TopicPartition> partitions);
 
+    /** Returns the assigned partitions that are {@linkplain #pause paused}. */
     Set<TopicPartition> paused();
 
     /**

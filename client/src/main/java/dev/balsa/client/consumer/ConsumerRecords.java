@@ -30,6 +30,7 @@ public final class ConsumerRecords<K, V> implements Iterable<ConsumerRecord<K, V
         this.nextOffsets = Map.copyOf(nextOffsets);
     }
 
+    /** Returns a result without records. */
     public static <K, V> ConsumerRecords<K, V> empty() {
         return new ConsumerRecords<>(Map.of());
     }
@@ -42,10 +43,12 @@ public final class ConsumerRecords<K, V> implements Iterable<ConsumerRecord<K, V
         return nextOffsets;
     }
 
+    /** Returns the partitions that have records in this result. */
     public Set<TopicPartition> partitions() {
         return records.keySet();
     }
 
+    /** Returns a partition's records in offset order, as an unmodifiable list; empty if it has none. */
     public List<ConsumerRecord<K, V>> records(TopicPartition partition) {
         return Collections.unmodifiableList(records.getOrDefault(partition, List.of()));
     }
@@ -59,10 +62,12 @@ public final class ConsumerRecords<K, V> implements Iterable<ConsumerRecord<K, V
                 .toList();
     }
 
+    /** Returns the number of records of all partitions. */
     public int count() {
         return records.values().stream().mapToInt(List::size).sum();
     }
 
+    /** Returns whether there are no records. */
     public boolean isEmpty() {
         return records.isEmpty();
     }

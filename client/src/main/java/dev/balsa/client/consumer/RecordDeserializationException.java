@@ -35,14 +35,17 @@ public final class RecordDeserializationException extends SerializationException
         this.raw = raw;
     }
 
+    /** Returns whether the key or the value failed. */
     public DeserializationExceptionOrigin origin() {
         return origin;
     }
 
+    /** Returns the record's partition. */
     public TopicPartition topicPartition() {
         return new TopicPartition(raw.topic(), raw.partition());
     }
 
+    /** Returns the record's offset. Seek to the next one to skip the record. */
     public long offset() {
         return raw.offset();
     }
@@ -52,18 +55,22 @@ public final class RecordDeserializationException extends SerializationException
         return raw.timestamp();
     }
 
+    /** Returns whether the producer or the broker set the record's timestamp. */
     public TimestampType timestampType() {
         return raw.timestampType();
     }
 
+    /** Returns the serialized key, or null if the record has none. */
     public @Nullable ByteBuffer keyBuffer() {
         return raw.key();
     }
 
+    /** Returns the serialized value, or null for a tombstone. */
     public @Nullable ByteBuffer valueBuffer() {
         return raw.value();
     }
 
+    /** Returns the record's headers. */
     public Headers headers() {
         return raw.headers();
     }

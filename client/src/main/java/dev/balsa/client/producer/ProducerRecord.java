@@ -77,26 +77,32 @@ public final class ProducerRecord<K, V> {
         this(topic, null, null, null, value, null);
     }
 
+    /** Returns the topic to write to. */
     public String topic() {
         return topic;
     }
 
+    /** Returns the partition to write to, or null if the partitioner chooses. */
     public @Nullable Integer partition() {
         return partition;
     }
 
+    /** Returns the timestamp in epoch milliseconds, or null for the time of the send. */
     public @Nullable Long timestamp() {
         return timestamp;
     }
 
+    /** Returns the key, or null if there is none. */
     public @Nullable K key() {
         return key;
     }
 
+    /** Returns the value, or null for a tombstone. */
     public @Nullable V value() {
         return value;
     }
 
+    /** Returns the headers, which may be changed until the record is sent. */
     public Headers headers() {
         return headers;
     }

@@ -28,10 +28,12 @@ public record RecordMetadata(
         return new RecordMetadata(topic, partition, -1, -1, -1, -1, -1, Acks.NONE, false);
     }
 
+    /** Returns whether the offset is known, which it is not with acks=0 or after a failure. */
     public boolean hasOffset() {
         return offset >= 0;
     }
 
+    /** Returns whether the record has a timestamp. */
     public boolean hasTimestamp() {
         return timestamp >= 0;
     }

@@ -20,6 +20,7 @@ public interface Deserializer<T> extends Closeable {
      */
     default void configure(Map<String, ?> configs, boolean isKey) {}
 
+    /** Decodes a key or value. An exception fails the poll at this record. */
     @Nullable
     T deserialize(String topic, byte[] data);
 

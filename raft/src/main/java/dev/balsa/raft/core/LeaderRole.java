@@ -219,7 +219,7 @@ final class LeaderRole implements RoleState {
         }
     }
 
-    /** A member that campaigns does not hear the pings, or has restarted. */
+    /** Wakes a quiescent leader when a member campaigns, since that member has missed the pings or restarted. */
     void onCampaignOf(ReplicaId candidate, Effects out) {
         if (peers.find(candidate) != null) {
             wake(out);

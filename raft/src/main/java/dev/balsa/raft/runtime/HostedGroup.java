@@ -314,7 +314,7 @@ final class HostedGroup implements RaftGroup {
         ticks.wake();
     }
 
-    /** The other groups on this disk have not noticed the change if they sleep. */
+    /** Wakes the sleeping groups on this disk sooner, so that they see its new state. */
     void onSharedDiskChanged() {
         loop.sleepers().hurry();
     }

@@ -15,6 +15,7 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
+import dev.balsa.common.concurrent.SerialExecutor;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

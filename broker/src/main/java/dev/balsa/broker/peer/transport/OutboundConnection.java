@@ -1,5 +1,6 @@
 package dev.balsa.broker.peer.transport;
 
+import dev.balsa.common.concurrent.SerialExecutor;
 import dev.balsa.common.net.Backoff;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.common.tls.HandshakeErrors;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An outbound connection to one peer. Reconnects indefinitely and drops messages while disconnected. Thread-safe: all
- * state changes run in {@link SerialTasks}.
+ * state changes run in a {@link SerialExecutor}.
  */
 final class OutboundConnection implements PeerStream.Listener {
     private static final System.Logger LOG = System.getLogger(OutboundConnection.class.getName());
@@ -49,7 +50,7 @@ final class OutboundConnection implements PeerStream.Listener {
     private final Listener listener;
     private final Backoff backoff;
     private final FrameQueue queue;
-    private final SerialTasks tasks = new SerialTasks();
+    private final SerialExecutor tasks = new SerialExecutor(OutboundConnection::onTaskFailed);
 
     private State state = State.WAITING;
     private int retries;
@@ -98,7 +99,7 @@ final class OutboundConnection implements PeerStream.Listener {
             recordDrop(messages.size(), dependencies.counters().droppedQueueFull);
             return;
         }
-        tasks.submit(() -> {
+        tasks.execute(() -> {
             queue.add(messages);
             if (state == State.UP) {
                 drainQueue();
@@ -113,7 +114,7 @@ final class OutboundConnection implements PeerStream.Listener {
      * claims.
      */
     void claim(Collection<RaftGroupId> groups) {
-        tasks.submit(() -> {
+        tasks.execute(() -> {
             if (state == State.UP) {
                 queue.claim(groups);
                 drainQueue();
@@ -123,7 +124,7 @@ final class OutboundConnection implements PeerStream.Listener {
 
     /** Connects to this address from now on; null if the broker has none. */
     void useAddress(@Nullable Endpoint current) {
-        tasks.submit(() -> {
+        tasks.execute(() -> {
             if (state == State.CLOSED || Objects.equals(address, current)) {
                 return;
             }
@@ -135,7 +136,7 @@ final class OutboundConnection implements PeerStream.Listener {
 
     /** Drops an established connection, so that the handshake is repeated. */
     void reconnect() {
-        tasks.submit(() -> {
+        tasks.execute(() -> {
             if (state == State.UP) {
                 onFailure(PeerHandshake.NOT_ADMITTED);
             }
@@ -144,7 +145,7 @@ final class OutboundConnection implements PeerStream.Listener {
 
     /** Skips the reconnect backoff, because the peer is known to be alive. */
     void retryNow() {
-        tasks.submit(() -> {
+        tasks.execute(() -> {
             if (state == State.WAITING) {
                 retries = 0;
                 connect();
@@ -157,7 +158,7 @@ final class OutboundConnection implements PeerStream.Listener {
 
     /** Times out stalled handshakes and sends keepalive frames. Call it several times per second. */
     void maintain() {
-        tasks.submit(() -> {
+        tasks.execute(() -> {
             long now = dependencies.clock().nanos();
             if (state == State.CONNECTING
                     && now - connectingSinceNanos
@@ -174,7 +175,7 @@ final class OutboundConnection implements PeerStream.Listener {
     }
 
     void close() {
-        tasks.submit(() -> {
+        tasks.execute(() -> {
             isUp = false;
             state = State.CLOSED;
             disconnect("the broker is shutting down");
@@ -186,7 +187,7 @@ final class OutboundConnection implements PeerStream.Listener {
 
     @Override
     public void onHello(PeerStream from, PeerHello hello) {
-        tasks.submit(() -> {
+        tasks.execute(() -> {
             if (from != stream || state != State.CONNECTING) {
                 return;
             }
@@ -203,7 +204,7 @@ final class OutboundConnection implements PeerStream.Listener {
 
     @Override
     public void onWritable(PeerStream from) {
-        tasks.submit(() -> {
+        tasks.execute(() -> {
             if (from == stream && state == State.UP) {
                 drainQueue();
             }
@@ -212,7 +213,7 @@ final class OutboundConnection implements PeerStream.Listener {
 
     @Override
     public void onClosed(PeerStream from, Status status) {
-        tasks.submit(() -> {
+        tasks.execute(() -> {
             if (from == stream) {
                 onFailure(status);
             }
@@ -220,6 +221,13 @@ final class OutboundConnection implements PeerStream.Listener {
     }
 
     // Called only from serial tasks
+
+    private static void onTaskFailed(Throwable thrown) {
+        if (thrown instanceof Error error) {
+            throw error;
+        }
+        LOG.log(Level.ERROR, "A peer connection task failed", thrown);
+    }
 
     private void connect() {
         Endpoint target = address;
@@ -324,7 +332,7 @@ final class OutboundConnection implements PeerStream.Listener {
         long scheduledAfter = attempt;
         dependencies.schedule(
                 pauseNanos,
-                () -> tasks.submit(() -> {
+                () -> tasks.execute(() -> {
                     if (state == State.WAITING && attempt == scheduledAfter) {
                         connect();
                     }

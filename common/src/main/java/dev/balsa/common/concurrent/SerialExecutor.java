@@ -1,4 +1,4 @@
-package dev.balsa.broker.api.produce;
+package dev.balsa.common.concurrent;
 
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -10,12 +10,13 @@ import java.util.function.Consumer;
  * Runs tasks one at a time, in order, on the submitting threads. A task submitted while another is running is
  * queued and run by the thread that is already draining the queue, so submitting never blocks.
  */
-final class SerialExecutor implements Executor {
+public final class SerialExecutor implements Executor {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean draining = new AtomicBoolean();
     private final Consumer<Throwable> onError;
 
-    SerialExecutor(Consumer<Throwable> onError) {
+    /** @param onError receives what a task throws, after which the next task runs */
+    public SerialExecutor(Consumer<Throwable> onError) {
         this.onError = onError;
     }
 

@@ -1,4 +1,4 @@
-package dev.balsa.broker.api.produce;
+package dev.balsa.common.concurrent;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
