@@ -27,6 +27,8 @@ _RETRIABLE = _UNKNOWN_OUTCOME | {
     "AUTHENTICATION_UNAVAILABLE",
     # retriable: end
 }
+# This entry of google.rpc.ErrorInfo.metadata as protobuf encodes it, which saves a dependency on those messages.
+_NOT_WRITTEN = b"\x0a\x16definitely_not_written\x12\x04true"
 _REFUSALS = frozenset(
     {"CREDENTIALS_MISSING", "CREDENTIALS_INVALID", "CREDENTIALS_EXPIRED", "TOO_MANY_FAILED_LOGINS"}
     | {"TLS_REQUIRED", "TLS_HANDSHAKE_FAILED", "UNAUTHENTICATED", "PERMISSION_DENIED"}
@@ -85,7 +87,8 @@ def of_call(error: Any, endpoint: str) -> AttemptError:
     """Converts a grpc.RpcError."""
     trailers = dict(error.trailing_metadata() or ())
     if reason := trailers.get("balsa-reason"):
-        result = AttemptError(reason, error.details(), reason not in _UNKNOWN_OUTCOME)
+        # The reason does not settle the outcome: a broker withholds the guarantee if an earlier attempt may commit.
+        result = AttemptError(reason, error.details(), _NOT_WRITTEN in trailers.get("grpc-status-details-bin", b""))
         result.leader = trailers.get("balsa-leader", "").partition("@")[2].partition(";")[0]
         return result
     return AttemptError(error.code().name, f"the request to {endpoint} failed: {error.details()}", False)

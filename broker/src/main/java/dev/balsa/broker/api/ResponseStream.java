@@ -10,6 +10,6 @@ public interface ResponseStream {
     void setStalled(boolean stalled);
     /** Ends the stream successfully. */
     void complete();
-    /** Ends the stream with an error. Anything but a {@link FailureException} is a bug in the broker. */
+    /** Ends the stream with an error. Anything but a {@code FailureException} is a bug in the broker. */
     void fail(Throwable error);
 }

@@ -3,7 +3,7 @@ package dev.balsa.broker.controller;
 import java.util.OptionalLong;
 
 /**
- * An operator's request to change the {@link ClusterMembership}. A throttle is in bytes per second: 0 for none, empty
+ * An operator's request to change the cluster's membership. A throttle is in bytes per second: 0 for none, empty
  * to keep the current one.
  */
 public sealed interface MembershipRequest {

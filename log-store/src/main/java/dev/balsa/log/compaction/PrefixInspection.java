@@ -72,7 +72,7 @@ public final class PrefixInspection {
         return prefix;
     }
 
-    /** @throws CorruptEntryException at the first corrupt batch */
+    /** @throws dev.balsa.log.entry.CorruptEntryException at the first corrupt batch */
     public void batches(CompactedFile file, BatchVisitor visitor) throws IOException {
         try (CompactedFileReader reader = new CompactedFileReader(io, directory, file)) {
             for (long offset = file.baseOffset(); offset < file.nextOffset(); ) {
