@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Writes level-4.zip, a data directory of the last version at feature level 4 (commit d798c71e).
+# OldDataDirectoryTest checks that it is rejected.
 # Usage: level-4.sh PATH/TO/THAT/VERSION/bin/balsa. The archive must never be rewritten by a later version.
 set -euo pipefail
 balsa=$1

@@ -185,7 +185,7 @@ class BrokerLayersTest {
         DescribedPredicate<JavaClass> components = JavaClass.Predicates.resideInAPackage("dev.balsa..")
                 .and(JavaClass.Predicates.resideOutsideOfPackages(
                         Product.KAFKA, Product.COMMON, API, LISTENER, "dev.balsa.broker.error", SECURITY))
-                .and(HasName.Predicates.nameMatching("(?!.*[.](AuditLog|Bytes|FeatureLevel|GroupTopic)$).*"))
+                .and(HasName.Predicates.nameMatching("(?!.*[.](AuditLog|Bytes|GroupTopic)$).*"))
                 .and(DescribedPredicate.describe("are components", type -> isComponent(type) && !type.isInterface()));
         noClasses()
                 .that()

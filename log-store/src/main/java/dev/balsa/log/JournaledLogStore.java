@@ -11,7 +11,6 @@ import dev.balsa.log.io.ParallelIo;
 import dev.balsa.log.io.StorageThread;
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalCounters;
-import dev.balsa.log.journal.JournalFormat;
 import dev.balsa.log.recovery.GroupReplay;
 import dev.balsa.log.recovery.RecoveredStore;
 import dev.balsa.log.recovery.RecoveryReport;
@@ -590,13 +589,5 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                 group.segments().close();
             }
         }
-    }
-
-    /**
-     * Sets the format of later journal writes. A store opens with the oldest format, which older versions can read.
-     * Thread-safe.
-     */
-    public void useJournalFormat(JournalFormat format) {
-        journal.useFormat(format);
     }
 }

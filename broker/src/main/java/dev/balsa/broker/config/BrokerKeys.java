@@ -98,11 +98,6 @@ public final class BrokerKeys {
             ConfigType.number(0, Integer.MAX_VALUE),
             "3600000",
             "How long expiry ignores a jump of a majority of the clocks, or a longer downtime of the whole cluster, so that a wrong clock can be corrected before it deletes data.");
-    public static final ConfigKey<List<String>> CONTROLLER_ADDRESSES = new ConfigKey<>(
-            "controller.addresses",
-            ConfigType.list(ConfigType.text(300)),
-            "",
-            "Deprecated: id@host:port of controllers that have moved. controller.quorum.voters takes precedence.");
     public static final ConfigKey<String> RACK = new ConfigKey<>(
             "broker.rack",
             ConfigType.text(128),
@@ -339,7 +334,6 @@ public final class BrokerKeys {
             QUORUM_VOTERS,
             ROLLBACK_CHECK_TIMEOUT_MS,
             CLOCK_JUMP_GRACE_MS,
-            CONTROLLER_ADDRESSES,
             RACK,
             AUTO_LEADER_REBALANCE_ENABLE,
             LEADER_REBALANCE_DELAY_MS,

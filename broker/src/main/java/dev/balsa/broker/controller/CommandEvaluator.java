@@ -15,6 +15,7 @@ import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -65,7 +66,7 @@ final class CommandEvaluator {
      */
     CommandDecision evaluate(MetadataImage image, ControllerCommand command) throws FailureException {
         CommandDecision decision = decide(image, command);
-        if (command instanceof RegisterBroker || command instanceof RaiseFeatureLevel) {
+        if (command instanceof RegisterBroker) {
             decision = withFirstAdministrator(image, decision);
         }
         FeatureControl.checkEnabled(image, decision.records());
@@ -99,7 +100,7 @@ final class CommandEvaluator {
             case AllocateProducerIds allocate -> allocateProducerIds(image, allocate.brokerId());
             case ReassignPartition reassign -> reassignments.reassign(image, reassign);
             case ReportReplicas report -> ReassignmentControl.complete(image, report);
-            case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level());
+            case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level(), FeatureRange.SUPPORTED);
             case ControllerCommand.ChangeSecurity change -> SecurityControl.decide(image, change.request());
             case FenceDirectories fence -> fence(image, fence.directories());
             case ControllerCommand.CutPartitions cut ->
@@ -120,9 +121,7 @@ final class CommandEvaluator {
 
     private static CommandDecision fence(MetadataImage image, List<ReplicaId> directories) {
         return new CommandDecision(
-                image.fenced().containsAll(directories)
-                        ? List.of()
-                        : new DirectoriesFenced(directories).withFeatureLevel(),
+                image.fenced().containsAll(directories) ? List.of() : List.of(new DirectoriesFenced(directories)),
                 new CommandResult.ClusterChanged());
     }
 
@@ -139,13 +138,11 @@ final class CommandEvaluator {
                     "broker " + requested.id()
                             + " was decommissioned; to add it again, start it with an empty data directory");
         }
-        List<MetadataRecord> records = new ArrayList<>(FeatureControl.admit(image, requested));
+        List<MetadataRecord> records = new ArrayList<>(FeatureControl.admit(image, requested, FeatureRange.SUPPORTED));
         BrokerRegistration known = image.broker(requested.id());
         List<MetadataRecord> growth =
                 settings.growsInternalTopics() ? ReassignmentControl.growInternalTopics(image, requested) : List.of();
-        BrokerRegistration stored = requested.atLevel(
-                new ImageBuilder(image).applyAll(records).image().featureLevel());
-        if (stored.equals(known)) {
+        if (requested.equals(known)) {
             return new CommandDecision(growth, new CommandResult.BrokerRegistered());
         }
         if (known != null && !known.incarnation().equals(requested.incarnation()) && live.isAlive(requested.id())) {
@@ -161,14 +158,14 @@ final class CommandEvaluator {
                     "broker id " + requested.id() + " is in use by a broker at " + known.peerEndpoint()
                             + " with another data directory; use a unique node.id, or stop the other broker");
         }
-        records.add(new BrokerRegistered(stored));
+        records.add(new BrokerRegistered(requested));
         records.addAll(growth);
         return new CommandDecision(records, new CommandResult.BrokerRegistered());
     }
 
     private CommandDecision createTopic(MetadataImage image, CreateTopic requested) throws FailureException {
         TopicName.checkForUsers(requested.name());
-        SortedMap<String, String> configs = TopicOptions.check(requested.configs(), image.featureLevel());
+        SortedMap<String, String> configs = TopicOptions.check(requested.configs());
         int partitions = requested.partitions() == 0 ? settings.defaultPartitions() : requested.partitions();
         checkPartitionCount(image, partitions, partitions);
         if (image.topic(requested.name()) != null) {
@@ -227,8 +224,7 @@ final class CommandEvaluator {
 
     private static CommandDecision alterTopic(MetadataImage image, AlterTopic requested) throws FailureException {
         TopicImage topic = requireUserTopic(image, requested.name());
-        SortedMap<String, String> configs =
-                TopicOptions.alter(topic.configs(), requested.set(), requested.reset(), image.featureLevel());
+        SortedMap<String, String> configs = TopicOptions.alter(topic.configs(), requested.set(), requested.reset());
         List<MetadataRecord> records =
                 configs.equals(topic.configs()) ? List.of() : List.of(new TopicConfigured(topic.id(), configs));
         CommandResult result = new CommandResult.TopicChanged(topicAfter(image, records, topic.name()), List.of());

@@ -21,26 +21,33 @@ final class FeatureControl {
     /**
      * Checks that the broker supports the cluster's level.
      *
+     * @param supported the controller's own range
      * @return the record that sets the initial level if this is the cluster's first registration, otherwise nothing
      */
-    static List<MetadataRecord> admit(MetadataImage image, BrokerRegistration broker) throws FailureException {
-        if (!broker.features().contains(image.featureLevel())) {
-            throw invalid("the cluster is at feature level " + image.featureLevel() + ", but broker " + broker.id()
-                    + " supports " + broker.features() + "; run the same version of Balsa as on the other brokers");
+    static List<MetadataRecord> admit(MetadataImage image, BrokerRegistration broker, FeatureRange supported)
+            throws FailureException {
+        int level = image.featureLevel();
+        if (image.brokers().isEmpty()) {
+            level = Math.max(level, Math.clamp(broker.features().max(), supported.min(), supported.max()));
         }
-        int initial = Math.min(broker.features().max(), FeatureLevel.LATEST);
-        return image.brokers().isEmpty() && initial > image.featureLevel()
-                ? List.of(new FeatureLevelRaised(initial))
-                : List.of();
+        if (level < FeatureLevel.BASELINE) {
+            throw invalid(FeatureLevel.describeTooLow(level));
+        }
+        if (!broker.features().contains(level)) {
+            throw invalid("the cluster is at feature level " + level + ", but broker " + broker.id() + " supports "
+                    + broker.features() + "; run the same version of Balsa as on the other brokers");
+        }
+        return level == image.featureLevel() ? List.of() : List.of(new FeatureLevelRaised(level));
     }
 
-    static CommandDecision raise(MetadataImage image, int level) throws FailureException {
+    /** @param supported the controller's own range */
+    static CommandDecision raise(MetadataImage image, int level, FeatureRange supported) throws FailureException {
         if (level < image.featureLevel()) {
             throw invalid("the cluster is at feature level " + image.featureLevel() + ", which cannot be lowered to "
                     + level);
         }
-        if (level > FeatureLevel.LATEST) {
-            throw invalid("the controller supports feature levels " + FeatureRange.SUPPORTED + ", not " + level
+        if (level > supported.max()) {
+            throw invalid("the controller supports feature levels " + supported + ", not " + level
                     + "; upgrade every broker first");
         }
         List<Integer> outdated = image.brokers().values().stream()

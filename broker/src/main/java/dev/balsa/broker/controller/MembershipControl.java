@@ -4,7 +4,6 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.ClusterMembership;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -65,9 +64,6 @@ final class MembershipControl {
 
     private CommandDecision decide(ControllerCommand.ChangeMembership command, LiveBrokers live)
             throws FailureException {
-        if (!(command.request() instanceof MembershipRequest.Describe)) {
-            FeatureControl.checkLevel("changing the membership", FeatureLevel.MEMBERSHIP, image.featureLevel());
-        }
         ClusterMembership changed = switch (command.request()) {
             case MembershipRequest.Describe() -> goals;
             case MembershipRequest.Drain(int id, boolean force) -> drain(id, force);

@@ -2,7 +2,6 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.MetadataRecord.SecurityChanged;
@@ -41,7 +40,6 @@ final class SecurityControl {
     private SecurityControl() {}
 
     static CommandDecision decide(MetadataImage image, SecurityRequest request) throws FailureException {
-        FeatureControl.checkLevel("changing users, ACLs or quotas", FeatureLevel.SECURITY, image.featureLevel());
         SecurityImage security = image.security();
         List<SecurityChanged> changes = switch (request) {
             case SecurityRequest.CreateAcls(List<Acl> acls) -> createAcls(security, acls);
@@ -68,8 +66,7 @@ final class SecurityControl {
      */
     static List<MetadataRecord> bootstrap(MetadataImage image, ScramUser administrator) {
         SecurityEntry marker = new SecurityEntry.Bootstrapped(administrator.name());
-        if (image.featureLevel() < FeatureLevel.SECURITY
-                || image.security().entries().containsKey(marker.key())) {
+        if (image.security().entries().containsKey(marker.key())) {
             return List.of();
         }
         List<MetadataRecord> records = new ArrayList<>(List.of(put(marker)));

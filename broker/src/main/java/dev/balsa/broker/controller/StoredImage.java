@@ -54,7 +54,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     private static final byte SECURITY = 7;
     private static final int NEXT_GROUP_ID = 1;
     private static final int NEXT_PRODUCER_ID = 2;
-    private static final int PLAIN_PRODUCER_ID_LIMIT = 3;
+    private static final int RECOVERED_PRODUCER_ID = 3;
     private static final int FEATURE_LEVEL = 1;
     private static final int FENCED = 2;
     private static final int MEMBERSHIP = 3;
@@ -79,10 +79,10 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     protected void diff(MetadataImage before, MetadataImage after, RowWriter rows) {
         rows.write(StateKeys.row(GROUP, COUNTERS, NEXT_GROUP_ID), StateKeys.value(after.nextGroupId()));
         rows.write(StateKeys.row(GROUP, COUNTERS, NEXT_PRODUCER_ID), StateKeys.value(after.nextProducerId()));
-        if (before.plainProducerIdLimit() != after.plainProducerIdLimit()) {
+        if (before.recoveredProducerId() != after.recoveredProducerId()) {
             rows.write(
-                    StateKeys.row(GROUP, COUNTERS, PLAIN_PRODUCER_ID_LIMIT),
-                    StateKeys.value(after.plainProducerIdLimit()));
+                    StateKeys.row(GROUP, COUNTERS, RECOVERED_PRODUCER_ID),
+                    StateKeys.value(after.recoveredProducerId()));
         }
         if (before.featureLevel() != after.featureLevel()) {
             rows.write(
@@ -213,7 +213,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 version,
                 counter(rows, NEXT_GROUP_ID, MetadataImage.EMPTY.nextGroupId()),
                 counter(rows, NEXT_PRODUCER_ID, MetadataImage.EMPTY.nextProducerId()),
-                counter(rows, PLAIN_PRODUCER_ID_LIMIT, MetadataImage.EMPTY.plainProducerIdLimit()),
+                counter(rows, RECOVERED_PRODUCER_ID, MetadataImage.EMPTY.recoveredProducerId()),
                 brokers,
                 topics,
                 names,

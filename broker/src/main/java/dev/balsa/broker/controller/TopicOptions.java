@@ -20,13 +20,11 @@ final class TopicOptions {
     private TopicOptions() {}
 
     /** Validates the options and returns them in canonical form. */
-    static SortedMap<String, String> check(Map<String, String> configs, int featureLevel) throws FailureException {
+    static SortedMap<String, String> check(Map<String, String> configs) throws FailureException {
         SortedMap<String, String> checked = new TreeMap<>();
         // Sorted, so that the same request always fails with the same error.
         for (Map.Entry<String, String> config : new TreeMap<>(configs).entrySet()) {
             TopicOption option = requireOption(config.getKey());
-            // An older leader would silently ignore the option.
-            FeatureControl.checkLevel("the topic option " + option.key(), option.featureLevel(), featureLevel);
             try {
                 checked.put(option.key(), option.format(option.parse(config.getValue())));
             } catch (IllegalArgumentException e) {
@@ -38,8 +36,7 @@ final class TopicOptions {
     }
 
     /** Returns the configuration after applying the changes. */
-    static SortedMap<String, String> alter(
-            Map<String, String> current, Map<String, String> set, List<String> reset, int featureLevel)
+    static SortedMap<String, String> alter(Map<String, String> current, Map<String, String> set, List<String> reset)
             throws FailureException {
         SortedMap<String, String> after = new TreeMap<>(current);
         for (String key : reset) {
@@ -49,7 +46,7 @@ final class TopicOptions {
             }
             after.remove(name);
         }
-        after.putAll(check(set, featureLevel));
+        after.putAll(check(set));
         checkLags(after);
         return after;
     }

@@ -35,17 +35,10 @@ public record BrokerRegistration(
         this(id, incarnation, endpoint, peerEndpoint, rack, controllerOnly, features, "");
     }
 
-    /** The registration of a broker that predates feature levels. */
+    /** The registration of a broker of this version without a Kafka listener. */
     public BrokerRegistration(
             int id, UUID incarnation, String endpoint, String peerEndpoint, String rack, boolean controllerOnly) {
-        this(id, incarnation, endpoint, peerEndpoint, rack, controllerOnly, FeatureRange.BASELINE);
-    }
-
-    /** Returns the part of this registration that a cluster at the feature level stores. */
-    public BrokerRegistration atLevel(int featureLevel) {
-        return featureLevel >= FeatureLevel.KAFKA
-                ? this
-                : new BrokerRegistration(id, incarnation, endpoint, peerEndpoint, rack, controllerOnly, features);
+        this(id, incarnation, endpoint, peerEndpoint, rack, controllerOnly, FeatureRange.SUPPORTED);
     }
 
     public ReplicaId replicaId() {

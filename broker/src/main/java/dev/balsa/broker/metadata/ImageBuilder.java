@@ -39,7 +39,7 @@ public final class ImageBuilder {
     private long version;
     private long nextGroupId;
     private long nextProducerId;
-    private long plainProducerIdLimit;
+    private long recoveredProducerId;
     private NavigableMap<Integer, BrokerRegistration> brokers;
     private NavigableMap<String, TopicImage> topics;
     private NavigableMap<UUID, String> topicNames;
@@ -56,7 +56,7 @@ public final class ImageBuilder {
         this.version = base.version();
         this.nextGroupId = base.nextGroupId();
         this.nextProducerId = base.nextProducerId();
-        this.plainProducerIdLimit = base.plainProducerIdLimit();
+        this.recoveredProducerId = base.recoveredProducerId();
         this.brokers = base.brokers();
         this.topics = base.topics();
         this.topicNames = base.topicNames();
@@ -91,7 +91,7 @@ public final class ImageBuilder {
             case ProducerIdsAllocated ids -> applyProducerIds(ids);
             case ReassignmentStarted change -> applyReassignment(change);
             case ReplicasChanged changed -> applyReplicas(changed);
-            case FeatureLevelRaised raised -> applyFeatureLevel(raised.level());
+            case FeatureLevelRaised raised -> featureLevel = Math.max(featureLevel, raised.level());
             case DirectoriesFenced lost -> applyFence(lost.directories());
             case MetadataRecord.PartitionCut cut -> applyCut(cut);
             case MetadataRecord.MembershipChanged changed -> membership = changed.membership();
@@ -111,7 +111,7 @@ public final class ImageBuilder {
                 version,
                 nextGroupId,
                 nextProducerId,
-                plainProducerIdLimit,
+                recoveredProducerId,
                 brokers,
                 topics,
                 topicNames,
@@ -254,13 +254,6 @@ public final class ImageBuilder {
         return assignment;
     }
 
-    private void applyFeatureLevel(int level) {
-        if (featureLevel == FeatureLevel.BASELINE && level > featureLevel) {
-            plainProducerIdLimit = nextProducerId;
-        }
-        featureLevel = Math.max(featureLevel, level);
-    }
-
     private void applyProducerIds(ProducerIdsAllocated ids) {
         require(
                 ids.firstProducerId() >= nextProducerId && ids.count() > 0,
@@ -278,7 +271,7 @@ public final class ImageBuilder {
         fenced.addAll(directories);
         nextGroupId += fenced.size() * SKIPPED_GROUP_IDS;
         nextProducerId += fenced.size() * SKIPPED_PRODUCER_IDS;
-        plainProducerIdLimit = nextProducerId;
+        recoveredProducerId = nextProducerId;
     }
 
     private TopicImage topicOf(UUID topicId) {

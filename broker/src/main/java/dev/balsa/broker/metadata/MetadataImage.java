@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param version the last applied Raft index
  * @param nextGroupId the next Raft group id to allocate; ids are never reused
  * @param nextProducerId the next producer id to allocate
- * @param plainProducerIdLimit above feature level 1, the ids below it may have been issued without a checksum
+ * @param recoveredProducerId the value of {@code nextProducerId} after the latest forced recovery
  * @param brokers by id
  * @param topics by name
  * @param topicNames by topic id
@@ -32,7 +32,7 @@ public record MetadataImage(
         long version,
         long nextGroupId,
         long nextProducerId,
-        long plainProducerIdLimit,
+        long recoveredProducerId,
         NavigableMap<Integer, BrokerRegistration> brokers,
         NavigableMap<String, TopicImage> topics,
         NavigableMap<UUID, String> topicNames,
@@ -51,7 +51,7 @@ public record MetadataImage(
             Collections.emptyNavigableMap(),
             Collections.emptyNavigableMap(),
             Collections.emptyNavigableMap(),
-            FeatureLevel.BASELINE,
+            FeatureLevel.UNSET,
             Collections.emptySortedSet(),
             ClusterMembership.INITIAL,
             SecurityImage.EMPTY);

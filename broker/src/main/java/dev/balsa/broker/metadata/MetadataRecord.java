@@ -18,12 +18,7 @@ public sealed interface MetadataRecord {
     }
 
     /** Adds or replaces a broker's registration. */
-    record BrokerRegistered(BrokerRegistration registration) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return registration.kafkaEndpoint().isEmpty() ? FeatureLevel.BASELINE : FeatureLevel.KAFKA;
-        }
-    }
+    record BrokerRegistered(BrokerRegistration registration) implements MetadataRecord {}
 
     /** Creates a topic; its partitions follow in the same entry. */
     record TopicCreated(String name, UUID topicId, int replicationFactor, SortedMap<String, String> configs)
@@ -63,19 +58,6 @@ public sealed interface MetadataRecord {
         public DirectoriesFenced {
             directories = List.copyOf(directories);
         }
-
-        /**
-         * Returns this record preceded by the level it needs. Recovery checks beforehand that every surviving broker
-         * supports it.
-         */
-        public List<MetadataRecord> withFeatureLevel() {
-            return List.of(new FeatureLevelRaised(featureLevel()), this);
-        }
-
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.OPERATIONS;
-        }
     }
 
     /** A recovery is about to continue the partition from a surviving replica. */
@@ -85,42 +67,17 @@ public sealed interface MetadataRecord {
             PartitionAssignment assignment = image.partition(group);
             return assignment != null && !assignment.partition().hasCut(cut);
         }
-
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.OPERATIONS;
-        }
     }
 
     /** Replaces the operator's goals. */
-    record MembershipChanged(ClusterMembership membership) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.MEMBERSHIP;
-        }
-    }
+    record MembershipChanged(ClusterMembership membership) implements MetadataRecord {}
 
     /** Removes a broker that has no replicas. */
-    record BrokerUnregistered(int brokerId) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.MEMBERSHIP;
-        }
-    }
+    record BrokerUnregistered(int brokerId) implements MetadataRecord {}
 
     /** Sets the replication factor for a topic's future partitions. Reassignments change the existing ones. */
-    record ReplicationFactorChanged(UUID topicId, int replicationFactor) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.MEMBERSHIP;
-        }
-    }
+    record ReplicationFactorChanged(UUID topicId, int replicationFactor) implements MetadataRecord {}
 
     /** Adds, replaces or removes the user, ACL or quota with the key of this entry. */
-    record SecurityChanged(SecurityEntry entry, boolean isRemoved) implements MetadataRecord {
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.SECURITY;
-        }
-    }
+    record SecurityChanged(SecurityEntry entry, boolean isRemoved) implements MetadataRecord {}
 }

@@ -66,19 +66,6 @@ public enum TopicOption {
         return Arrays.stream(values()).map(TopicOption::key).toList();
     }
 
-    /** The feature level from which every broker applies this option. */
-    public int featureLevel() {
-        return switch (this) {
-            case RETENTION_MS, RETENTION_BYTES, SEGMENT_BYTES, SEGMENT_MS -> FeatureLevel.BASELINE;
-            case MAX_MESSAGE_BYTES, MESSAGE_TIMESTAMP_TYPE, MESSAGE_TIMESTAMP_AFTER_MAX_MS -> FeatureLevel.OPERATIONS;
-            case CLEANUP_POLICY,
-                    DELETE_RETENTION_MS,
-                    MIN_COMPACTION_LAG_MS,
-                    MAX_COMPACTION_LAG_MS,
-                    MIN_CLEANABLE_DIRTY_RATIO -> FeatureLevel.COMPACTION;
-        };
-    }
-
     /** Returns the canonical text of a result of {@link #parse}. */
     public String format(long value) {
         if (this == MIN_CLEANABLE_DIRTY_RATIO) {

@@ -10,7 +10,6 @@ import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.replication.ControllerLink;
-import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;
@@ -86,17 +85,13 @@ public final class ControllerClient implements ControllerLink {
     }
 
     @Override
-    public CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration, DiskStats stats) {
+    public CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration) {
         BrokerHeartbeatRequest request = BrokerHeartbeatRequest.newBuilder()
                 .setBrokerId(registration.id())
                 .setIncarnation(registration.incarnation().toString())
                 .setMaxFeatureLevel(registration.features().max())
                 .setMaxReplicas(capacity.maxReplicas())
                 .setMaxPartitions(capacity.maxPartitions())
-                // Controllers that only support feature level 1 derive the cluster status from the disk fields.
-                .setDisk(stats.health())
-                .setCorruptRanges(stats.corruptRanges())
-                .setRepairedRanges(stats.repairedRanges())
                 .build();
         return call(() -> local.heartbeat(request), ControllerServiceGrpc.getBrokerHeartbeatMethod(), request)
                 .thenApply(response -> response.getAliveList());

@@ -16,7 +16,6 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -108,7 +107,7 @@ public final class ControllerHandler {
                     ErrorReason.UNKNOWN_BROKER,
                     "broker " + request.getBrokerId() + " is not registered with this data directory");
         }
-        if (known.features().max() != Math.max(request.getMaxFeatureLevel(), FeatureLevel.BASELINE)) {
+        if (known.features().max() != request.getMaxFeatureLevel()) {
             return failed(
                     ErrorReason.UNKNOWN_BROKER, "broker " + known.id() + " is registered with other feature levels");
         }

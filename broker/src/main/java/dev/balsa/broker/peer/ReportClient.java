@@ -3,16 +3,11 @@ package dev.balsa.broker.peer;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.cluster.health.BrokerReport;
 import dev.balsa.broker.cluster.health.HealthPeers;
-import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.protocol.UnaryCalls;
 import dev.balsa.broker.peer.transport.PeerAddresses;
 import dev.balsa.proto.internal.v1.GetReportRequest;
 import dev.balsa.proto.internal.v1.PingRequest;
 import dev.balsa.proto.internal.v1.ReportServiceGrpc;
-import dev.balsa.proto.v1.ClusterServiceGrpc;
-import dev.balsa.proto.v1.ListDataDirectoriesRequest;
-import dev.balsa.proto.v1.ListReplicasRequest;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
@@ -32,33 +27,26 @@ public final class ReportClient implements HealthPeers {
     private static final int MAX_REPORT_BYTES = 16 << 20;
 
     private final BrokerIdentity identity;
-    private final MetadataSource metadata;
     private final PeerAddresses addresses;
     private final IntPredicate connected;
     private final BrokerChannels peerChannels;
-    private final BrokerChannels clientChannels;
     private final Executor decoder;
 
     /**
      * @param connected tests whether the Raft connections to a broker are established
-     * @param clientChannels to the client services, for brokers whose release has no report service
      * @param decoder converts the reports, which can list tens of thousands of replicas and would stall a network
      *     thread
      */
     public ReportClient(
             BrokerIdentity identity,
-            MetadataSource metadata,
             PeerAddresses addresses,
             IntPredicate connected,
             BrokerChannels peerChannels,
-            BrokerChannels clientChannels,
             Executor decoder) {
         this.identity = identity;
-        this.metadata = metadata;
         this.addresses = addresses;
         this.connected = connected;
         this.peerChannels = peerChannels;
-        this.clientChannels = clientChannels;
         this.decoder = decoder;
     }
 
@@ -81,12 +69,7 @@ public final class ReportClient implements HealthPeers {
 
     @Override
     public CompletableFuture<Boolean> ping(int brokerId, Duration timeout) {
-        return call(
-                        peerChannels,
-                        brokerId,
-                        ReportServiceGrpc.getPingMethod(),
-                        PingRequest.getDefaultInstance(),
-                        timeout)
+        return call(brokerId, ReportServiceGrpc.getPingMethod(), PingRequest.getDefaultInstance(), timeout)
                 .thenApply(_ -> true)
                 .exceptionally(ReportClient::isUnimplemented);
     }
@@ -97,37 +80,14 @@ public final class ReportClient implements HealthPeers {
                 .setClusterId(identity.clusterId())
                 .setTopic(topic)
                 .build();
-        BrokerRegistration broker = metadata.image().broker(brokerId);
-        return call(peerChannels, brokerId, ReportServiceGrpc.getGetReportMethod(), request, timeout)
+        return call(brokerId, ReportServiceGrpc.getGetReportMethod(), request, timeout)
                 .thenApplyAsync(ReportMessages::decode, decoder)
-                // A broker that is still starting has no report service either, but it accepts no Raft connections.
-                .exceptionallyCompose(thrown -> isUnimplemented(thrown) && broker != null && isConnected(brokerId)
-                        ? reportFromListings(broker, timeout)
-                        : CompletableFuture.failedFuture(
-                                new IOException(describe(Status.fromThrowable(thrown)), thrown)));
+                .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(
+                        new IOException(describe(Status.fromThrowable(thrown)), thrown)));
     }
 
-    private CompletableFuture<BrokerReport> reportFromListings(BrokerRegistration broker, Duration timeout) {
-        return call(
-                        clientChannels,
-                        broker.id(),
-                        ClusterServiceGrpc.getListReplicasMethod(),
-                        ListReplicasRequest.getDefaultInstance(),
-                        timeout)
-                .thenCombine(
-                        call(
-                                clientChannels,
-                                broker.id(),
-                                ClusterServiceGrpc.getListDataDirectoriesMethod(),
-                                ListDataDirectoriesRequest.getDefaultInstance(),
-                                timeout),
-                        (replicas, directories) ->
-                                ReportMessages.fromListings(broker.replicaId(), replicas, directories));
-    }
-
-    private <Q, R> CompletableFuture<R> call(
-            BrokerChannels channels, int brokerId, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
-        Channel channel = channels.channel(brokerId);
+    private <Q, R> CompletableFuture<R> call(int brokerId, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
+        Channel channel = peerChannels.channel(brokerId);
         if (channel == null) {
             return CompletableFuture.failedFuture(Status.UNAVAILABLE.asException());
         }

@@ -2,17 +2,9 @@ package dev.balsa.broker.peer;
 
 import dev.balsa.broker.cluster.health.BrokerReport;
 import dev.balsa.broker.replication.time.MajorityClock;
-import dev.balsa.log.StoreHealth;
 import dev.balsa.proto.internal.v1.GetReportResponse;
-import dev.balsa.proto.v1.DataDirectoryStatus;
-import dev.balsa.proto.v1.ListDataDirectoriesResponse;
-import dev.balsa.proto.v1.ListReplicasResponse;
-import dev.balsa.proto.v1.ReplicaStatus;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
-import dev.balsa.raft.core.Role;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -119,44 +111,5 @@ final class ReportMessages {
 
     private static ReplicaId decode(GetReportResponse.Identity wire) {
         return new ReplicaId(wire.getBrokerId(), new UUID(wire.getIncarnationHigh(), wire.getIncarnationLow()));
-    }
-
-    /** Builds the report of a broker whose release has no report service from its public listings. */
-    static BrokerReport fromListings(
-            ReplicaId self, ListReplicasResponse listed, ListDataDirectoriesResponse directories) {
-        Map<RaftGroupId, BrokerReport.Replica> replicas = new TreeMap<>();
-        for (ReplicaStatus status : listed.getReplicasList()) {
-            Role role = Role.valueOf(status.getRole());
-            replicas.put(
-                    new RaftGroupId(status.getGroupId()),
-                    new BrokerReport.Replica(
-                            role == Role.LEADER,
-                            status.getTerm(),
-                            status.getCommitIndex(),
-                            status.getLogStartOffset(),
-                            status.getHighWatermark(),
-                            true,
-                            BrokerReport.UNKNOWN,
-                            false,
-                            role == Role.HALTED ? "see the broker's log" : null,
-                            List.of()));
-        }
-        StoreHealth worst = directories.getDirectoriesList().stream()
-                .map(directory -> StoreHealth.valueOf(directory.getState()))
-                .max(Comparator.naturalOrder())
-                .orElseThrow();
-        int corrupt = directories.getDirectoriesList().stream()
-                .mapToInt(DataDirectoryStatus::getCorruptRanges)
-                .sum();
-        return new BrokerReport(
-                self,
-                true,
-                0,
-                new BrokerReport.Disk(worst.name(), false, corrupt, 0),
-                List.of(),
-                List.of(),
-                List.of(),
-                BrokerReport.Expiry.NORMAL,
-                replicas);
     }
 }

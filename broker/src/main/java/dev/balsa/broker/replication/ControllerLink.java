@@ -18,7 +18,7 @@ public interface ControllerLink {
     CompletableFuture<Long> register(BrokerRegistration registration);
 
     /** @return the ids of the brokers that the controller considers alive */
-    CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration, DiskStats stats);
+    CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration);
 
     CompletableFuture<IdBlock> allocateProducerIds(ReplicaId broker);
 

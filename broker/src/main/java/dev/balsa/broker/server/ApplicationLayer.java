@@ -89,7 +89,6 @@ record ApplicationLayer(
         var positions = new PartitionPositions(partitions, peers, context.wallClock(), clock);
         var producerIds = new CheckedProducerIds(
                 new ProducerIdBlocks(control.controller, storage.self()),
-                metadata,
                 context.identity().clusterId());
         var transactions = TransactionLayer.of(context, metadata, machines, control, visibility, producerIds, access);
         TransactionRegistrar registrar = transactions.registrar();

@@ -92,10 +92,7 @@ public final class BrokerSettings {
                 "peer.listener",
                 config.get(BrokerKeys.ADVERTISED_PEER_LISTENER).isPresent(),
                 problems);
-        Map<Integer, Endpoint> addresses = addresses(config, BrokerKeys.CONTROLLER_ADDRESSES, problems);
-        if (!config.get(BrokerKeys.QUORUM_VOTERS).isEmpty()) {
-            addresses = addresses(config, BrokerKeys.QUORUM_VOTERS, problems);
-        }
+        Map<Integer, Endpoint> addresses = addresses(config, BrokerKeys.QUORUM_VOTERS, problems);
         SecuritySettings security = SecuritySettings.of(config, problems);
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);

@@ -6,6 +6,7 @@ import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.config.ProcessRole;
 import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.controller.StoredImage;
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
 import dev.balsa.broker.replication.store.StateStore;
@@ -86,6 +87,11 @@ record BrokerStorage(
         SnapshotFiles snapshots = new SnapshotFiles(dependencies.files(), path);
         StoredImage images = new StoredImage(state, snapshots, self);
         MetadataImage loaded = images.load();
+        // An image without brokers precedes the cluster's first registration, which sets the level.
+        if (!loaded.brokers().isEmpty() && loaded.featureLevel() < FeatureLevel.BASELINE) {
+            throw new ConfigException(
+                    "data directory " + path + ": " + FeatureLevel.describeTooLow(loaded.featureLevel()));
+        }
         GroupLog metadataLog = metadataLog(logs, loaded, self, controllers);
         return new BrokerStorage(identity, controllers, logs, state, snapshots, images, loaded, metadataLog);
     }

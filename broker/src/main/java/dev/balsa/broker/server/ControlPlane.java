@@ -10,7 +10,6 @@ import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.cluster.session.BrokerSession;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.ControllerClient;
@@ -73,8 +72,7 @@ final class ControlPlane {
                 replication.host::prioritize);
         peerChannels = context.openChannels("peer requests", addresses::endpoint, reconnects);
         relayChannels = context.openChannels("console requests", addresses::endpoint, reconnects);
-        IntFunction<String> forwardTo =
-                id -> servesClientsOnPeerListener(metadata, id) ? addresses.endpoint(id) : leaders.endpoint(id);
+        IntFunction<String> forwardTo = id -> metadata.image().broker(id) == null ? "" : addresses.endpoint(id);
         forwarding = new ForwardingChannels(
                 context.openChannels("forwarded requests", forwardTo, reconnects),
                 context.openChannels("forwarded fetches", forwardTo, reconnects),
@@ -113,18 +111,15 @@ final class ControlPlane {
                 context.settings().session(),
                 controller,
                 metadata,
-                disk::stats,
                 clock,
                 context.fatal());
 
         BrokerChannels healthChannels = context.openChannels("health checks", addresses::endpoint, reconnects);
         var reports = new ReportClient(
                 identity,
-                metadata,
                 addresses,
                 transport::isConnected,
                 healthChannels,
-                forwarding.requests(),
                 task -> threads.scheduleUnlessStopped(task, 0));
         var sources = new BrokerInspector.Sources(
                 storage.self(),
@@ -178,11 +173,5 @@ final class ControlPlane {
      */
     private boolean isDead(int brokerId) {
         return !session.isAlive(brokerId) && !transport.isConnected(brokerId);
-    }
-
-    /** Versions that support only feature level 1 accept forwarded requests on their client listener alone. */
-    private static boolean servesClientsOnPeerListener(MetadataSource metadata, int brokerId) {
-        BrokerRegistration broker = metadata.image().broker(brokerId);
-        return broker != null && broker.features().max() > FeatureLevel.BASELINE;
     }
 }

@@ -1,7 +1,6 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.bootstrap.Prober;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
@@ -12,7 +11,6 @@ import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.replication.leadership.ElectionHistory;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.broker.replication.reassignment.MoveThrottle;
-import dev.balsa.log.journal.JournalFormat;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
@@ -43,11 +41,10 @@ final class Replication {
                 context.storage().controllers(), metadata, context.settings().controllerAddresses(), prober);
         transport = context.resources().add("peer transport", openTransport(admission));
         host = context.resources().add("Raft host", openHost(metadata));
-        enableFormats(metadata.image());
+        host.enableQuiescence();
     }
 
     void onMetadataChange(MetadataDelta delta) {
-        enableFormats(delta.image());
         // Idle partitions read their target assignment and retention settings from the image when they are ticked.
         // After a restart, a replica can be running before the image has its partition.
         if (delta.affectsPartitionsOf(lastImage)
@@ -62,15 +59,6 @@ final class Replication {
         });
         if (delta.brokersChanged()) {
             context.threads().control().execute(transport::onAddressesChanged);
-        }
-    }
-
-    private void enableFormats(MetadataImage image) {
-        if (image.featureLevel() >= FeatureLevel.OPERATIONS) {
-            context.storage().logs().stores().forEach(store -> store.useJournalFormat(JournalFormat.V4));
-        }
-        if (image.featureLevel() >= FeatureLevel.QUIESCENCE) {
-            host.enableQuiescence();
         }
     }
 

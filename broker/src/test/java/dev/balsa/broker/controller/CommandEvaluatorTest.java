@@ -496,7 +496,7 @@ class CommandEvaluatorTest {
     @Test
     void commandIsRejectedIfAnEarlierOneHasDeletedItsUser() throws FailureException {
         image = new ImageBuilder(image)
-                .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.SECURITY))
+                .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.BASELINE))
                 .image();
         List<ScramCredential> password = ScramCredential.ofPassword("password", this::nextId);
         var set = new ControllerCommand.ChangeSecurity(new SecurityRequest.AlterUser("ops", password, Set.of()));

@@ -16,7 +16,6 @@ import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataFormatException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
 import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
 import dev.balsa.broker.metadata.MetadataRecordBatch;
 import dev.balsa.broker.replication.store.MemoryStateStore;
@@ -28,8 +27,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 class FeatureControlTest {
+    /** A level that exists only in this test. */
+    private static final int NEXT_LEVEL = FeatureLevel.LATEST + 1;
+
+    private static final FeatureRange NEXT_VERSION = new FeatureRange(FeatureLevel.BASELINE, NEXT_LEVEL);
+
     private final CommandEvaluator evaluator =
             new CommandEvaluator(ControllerSettings.DEFAULT, _ -> true, UUID::randomUUID, List.of(1, 2));
     private final StoredImage store = TestState.image(new MemoryStateStore(), directory(1));
@@ -58,63 +63,66 @@ class FeatureControlTest {
     }
 
     private void assertRejected(String cause, ControllerCommand command) {
-        String message = assertThrows(FailureException.class, () -> evaluator.evaluate(image, command))
-                .failure()
-                .message();
+        assertFails(cause, () -> evaluator.evaluate(image, command));
+    }
+
+    private static void assertFails(String cause, Executable action) {
+        String message = assertThrows(FailureException.class, action).failure().message();
         assertTrue(message.contains(cause), message);
     }
 
     @Test
     void newClusterStartsAtTheLatestLevelAndRejectsOlderBrokers() throws Exception {
+        assertRejected("broker 2 supports 1 to 7", register(2, new FeatureRange(1, 7)));
         apply(register(1, FeatureRange.SUPPORTED));
 
         assertEquals(FeatureLevel.LATEST, image.featureLevel());
-        assertRejected("broker 2 supports 1", register(2, FeatureRange.BASELINE));
-        assertRejected("cannot be lowered", new RaiseFeatureLevel(FeatureLevel.BASELINE));
-        assertRejected("the controller supports", new RaiseFeatureLevel(FeatureLevel.LATEST + 1));
+        assertRejected("broker 2 supports 1 to 7", register(2, new FeatureRange(1, 7)));
+        assertRejected("cannot be lowered", new RaiseFeatureLevel(FeatureLevel.BASELINE - 1));
+        assertRejected("the controller supports", new RaiseFeatureLevel(NEXT_LEVEL));
     }
 
     @Test
-    void levelRisesOnlyOnRequestAndAfterEveryBrokerIsUpgraded() throws Exception {
-        apply(register(1, FeatureRange.BASELINE));
-        apply(register(2, FeatureRange.BASELINE));
-        apply(register(1, FeatureRange.SUPPORTED));
-        assertRejected("brokers [2]", new RaiseFeatureLevel(FeatureLevel.LATEST));
+    void firstRegistrationWritesTheLevelForBrokersThatStartBelowTheBaseline() throws Exception {
+        RegisterBroker first = register(1, new FeatureRange(FeatureLevel.UNSET, FeatureLevel.BASELINE));
 
+        assertEquals(
+                new FeatureLevelRaised(FeatureLevel.BASELINE),
+                evaluator.evaluate(image, first).records().getFirst());
+    }
+
+    @Test
+    void nextLevelStartsOnlyOnRequestAndAfterEveryBrokerIsUpgraded() throws Exception {
+        apply(register(1, FeatureRange.SUPPORTED));
         apply(register(2, FeatureRange.SUPPORTED));
-        assertEquals(FeatureLevel.BASELINE, image.featureLevel());
-        apply(new RaiseFeatureLevel(FeatureLevel.LATEST));
-        assertEquals(FeatureLevel.LATEST, image.featureLevel());
+        apply(register(1, NEXT_VERSION));
+        assertFails("brokers [2]", () -> FeatureControl.raise(image, NEXT_LEVEL, NEXT_VERSION));
+
+        RegisterBroker upgraded = register(2, NEXT_VERSION);
+        assertEquals(List.of(), FeatureControl.admit(image, upgraded.registration(), NEXT_VERSION));
+        apply(upgraded);
+        assertFails(
+                "needs feature level " + NEXT_LEVEL,
+                () -> FeatureControl.checkLevel("a feature", NEXT_LEVEL, image.featureLevel()));
+
+        // Bypasses the codec, which rejects the level.
+        image = new ImageBuilder(image)
+                .applyAll(FeatureControl.raise(image, NEXT_LEVEL, NEXT_VERSION).records())
+                .image();
+        FeatureControl.checkLevel("a feature", NEXT_LEVEL, image.featureLevel());
+        assertRejected("broker 2 supports " + FeatureRange.SUPPORTED, register(2, FeatureRange.SUPPORTED));
     }
 
     @Test
-    void theKafkaAddressIsStoredOnlyFromItsLevel() throws Exception {
-        var listening = new RegisterBroker(new BrokerRegistration(
-                1, directory(1).incarnation(), "h:1", "p:1", "", false, FeatureRange.SUPPORTED, "k:1"));
-        apply(register(1, FeatureRange.BASELINE));
-        apply(listening);
-        assertEquals(register(1, FeatureRange.SUPPORTED).registration(), image.broker(1));
+    void controllerChangesNothingInAClusterBelowTheBaseline() {
+        image = new ImageBuilder(image)
+                .apply(new FeatureLevelRaised(7))
+                .apply(new MetadataRecord.BrokerRegistered(
+                        register(1, new FeatureRange(1, 7)).registration()))
+                .image();
 
-        apply(new RaiseFeatureLevel(FeatureLevel.KAFKA));
-        apply(listening);
-        assertEquals(listening.registration(), image.broker(1));
-    }
-
-    @Test
-    void topicOptionsThatOlderLeadersIgnoreNeedTheLevel() throws Exception {
-        apply(register(1, FeatureRange.BASELINE));
-        apply(new ControllerCommand.CreateTopic("old", 1, 1, Map.of("retention.ms", "5"), false));
-        Map<String, String> configs = Map.of("message.timestamp.type", "LogAppendTime");
-        assertRejected("needs feature level 2", new ControllerCommand.CreateTopic("new", 1, 1, configs, false));
-        assertRejected("needs feature level 2", new ControllerCommand.AlterTopic("old", configs, List.of(), false));
-    }
-
-    @Test
-    void recordAboveTheClusterLevelIsRejected() {
-        List<MetadataRecord> records = List.of(new DirectoriesFenced(List.of(directory(2))));
-        FailureException rejected =
-                assertThrows(FailureException.class, () -> FeatureControl.checkEnabled(image, records));
-        assertEquals(ErrorReason.UNSUPPORTED_VERSION, rejected.failure().reason());
+        assertRejected("run an earlier version", register(1, FeatureRange.SUPPORTED));
+        assertRejected("needs feature level 8", new ControllerCommand.CreateTopic("new", 1, 1, Map.of(), false));
     }
 
     @Test

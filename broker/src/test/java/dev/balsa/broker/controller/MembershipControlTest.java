@@ -391,17 +391,6 @@ class MembershipControlTest {
     }
 
     @Test
-    void changesNeedTheFeatureLevel() throws FailureException {
-        execute(new ControllerCommand.RegisterBroker(
-                new BrokerRegistration(1, new UUID(1, 1), "h:1", "p:1", "", false)));
-        request(new MembershipRequest.Describe());
-        assertRejected(
-                new MembershipRequest.Drain(1, true),
-                ErrorReason.UNSUPPORTED_VERSION,
-                "balsa cluster features --upgrade");
-    }
-
-    @Test
     void rejectsMovesThatABrokerHasNoRoomFor() throws FailureException {
         addBrokers("", "", "", "");
         create("t", 12, 2);

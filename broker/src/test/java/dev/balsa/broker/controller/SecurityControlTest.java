@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -32,15 +31,7 @@ class SecurityControlTest {
     private MetadataImage image = MetadataImage.EMPTY;
 
     @Test
-    void nothingIsWrittenBelowTheFeatureLevel() throws FailureException {
-        raiseTo(FeatureLevel.SECURITY - 1);
-        assertEquals(List.of(), SecurityControl.bootstrap(image, user("admin")));
-        assertRejected(ErrorReason.UNSUPPORTED_VERSION, new SecurityRequest.CreateAcls(List.of(ACL)));
-    }
-
-    @Test
     void aDeletedAdministratorDoesNotReturn() throws FailureException {
-        raiseTo(FeatureLevel.SECURITY);
         apply(SecurityControl.bootstrap(image, user("admin")));
         assertTrue(image.security().allows("User:admin", "", AclOperation.ALTER, Resource.CLUSTER));
 
@@ -52,7 +43,6 @@ class SecurityControlTest {
 
     @Test
     void anExistingUserDoesNotBecomeAdministrator() throws FailureException {
-        raiseTo(FeatureLevel.SECURITY);
         ScramUser existing = user("admin");
         decide(new SecurityRequest.AlterUser("admin", existing.credentials(), Set.of()));
         apply(SecurityControl.bootstrap(image, user("admin")));
@@ -62,7 +52,6 @@ class SecurityControlTest {
 
     @Test
     void aclChangesAreAtomicAndIdempotent() throws FailureException {
-        raiseTo(FeatureLevel.SECURITY);
         assertRejected(
                 ErrorReason.INVALID_REQUEST,
                 new SecurityRequest.CreateAcls(List.of(ACL, Acl.allow("a", AclOperation.ALL, Resource.CLUSTER))));
@@ -78,7 +67,6 @@ class SecurityControlTest {
 
     @Test
     void aRateFallsBackToTheDefaultOfItsDirection() throws FailureException {
-        raiseTo(FeatureLevel.SECURITY);
         decide(new SecurityRequest.SetQuota("User:*", OptionalLong.of(2_000), OptionalLong.of(3_000)));
         decide(new SecurityRequest.SetQuota("User:a", OptionalLong.of(4_000), OptionalLong.of(5_000)));
         decide(new SecurityRequest.SetQuota("User:a", OptionalLong.empty(), OptionalLong.of(0)));
@@ -91,10 +79,6 @@ class SecurityControlTest {
 
     private static ScramUser user(String name) throws FailureException {
         return new ScramUser(name, ScramCredential.ofPassword("password", UUID::randomUUID));
-    }
-
-    private void raiseTo(int level) {
-        apply(List.of(new MetadataRecord.FeatureLevelRaised(level)));
     }
 
     /** Returns the number of records. */

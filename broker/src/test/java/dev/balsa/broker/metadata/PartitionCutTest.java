@@ -29,11 +29,11 @@ class PartitionCutTest {
     }
 
     @Test
-    void olderVersionReadsTheFeatureLevelThatARecoveryHasAlreadySet() throws Exception {
+    void olderVersionReadsAFeatureLevelWithoutEffect() throws Exception {
         MetadataFact known = MetadataFact.parseFrom(MetadataRecordCodec.encode(RECORD)).toBuilder()
                 .clearPartitionCut()
                 .build();
-        assertEquals(new MetadataRecord.FeatureLevelRaised(FeatureLevel.OPERATIONS), decode(known.toByteArray()));
+        assertEquals(new MetadataRecord.FeatureLevelRaised(FeatureLevel.BASELINE), decode(known.toByteArray()));
     }
 
     private static MetadataRecord decode(byte[] bytes) throws MetadataFormatException {

@@ -20,9 +20,9 @@ import java.util.TreeMap;
 
 /**
  * Grows, shrinks and balances a cluster. A change returns once the controller has recorded its goal; the cluster then
- * works towards it, and {@link #describe} shows the progress. Changes are idempotent and need feature level 4. One that
- * would cost a quorum fails with the reason {@code QUORUM_AT_RISK} and names the partitions. Calls block, retry and
- * fail like those of {@link BalsaAdmin}. Thread-safe.
+ * works towards it, and {@link #describe} shows the progress. Changes are idempotent. One that would cost a quorum
+ * fails with the reason {@code QUORUM_AT_RISK} and names the partitions. Calls block, retry and fail like those of
+ * {@link BalsaAdmin}. Thread-safe.
  */
 public final class MembershipAdmin {
 
@@ -34,7 +34,7 @@ public final class MembershipAdmin {
 
     /**
      * Returns the partitions that would have no majority of in-sync voters if these brokers stopped now. The controller
-     * quorum is partition 0 of {@code __metadata}. Works without a controller and at every feature level.
+     * quorum is partition 0 of {@code __metadata}. Works without a controller.
      */
     public List<TopicPartition> checkStop(Collection<Integer> brokerIds) {
         calls.preferResponsiveBroker();

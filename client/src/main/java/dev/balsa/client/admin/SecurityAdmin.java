@@ -30,7 +30,7 @@ import java.util.OptionalLong;
 /**
  * Users, ACLs and quotas. Calls block, retry and fail like those of {@link BalsaAdmin}, and with
  * {@link dev.balsa.client.ClusterAuthorizationException} unless the principal has the named right on the cluster. A
- * change needs feature level 5 and returns once every live broker enforces it, or 2 s after its commit. Thread-safe.
+ * change returns once every live broker enforces it, or 2 s after its commit. Thread-safe.
  */
 public final class SecurityAdmin {
     private static final String TYPE = "ACL_RESOURCE_TYPE_";

@@ -11,7 +11,6 @@ import dev.balsa.client.SerializationException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.TransactionAbortableException;
 import dev.balsa.client.TransactionAbortedException;
-import dev.balsa.client.UnsupportedVersionException;
 import dev.balsa.client.consumer.CommitFailedException;
 import dev.balsa.client.consumer.ConsumerGroupMetadata;
 import dev.balsa.client.consumer.FencedInstanceIdException;
@@ -70,7 +69,6 @@ public interface Producer<K, V> extends Closeable {
      * before the first transaction.
      *
      * @throws InvalidTxnTimeoutException if {@code transaction.timeout.ms} exceeds the brokers' limit
-     * @throws UnsupportedVersionException if the cluster's feature level is too low
      */
     void initTransactions();
 

@@ -4,7 +4,6 @@ import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.kafka.protocol.ApiTable;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
@@ -40,7 +39,6 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private final Supplier<ApiTable> loader;
     private final CompletableFuture<ApiTable> apis = new CompletableFuture<>();
     private final AtomicBoolean loading = new AtomicBoolean();
-    private final AtomicBoolean warnedOfLevel = new AtomicBoolean();
     private final Set<Channel> channels = ConcurrentHashMap.newKeySet();
     private final Channel server;
     private final List<Future<?>> timers;
@@ -127,12 +125,6 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private boolean isAdvertised() {
         MetadataApi metadata = dependencies.api().metadata();
         BrokerRegistration self = metadata.broker(dependencies.api().identity().brokerId());
-        if (self != null && metadata.featureLevel() < FeatureLevel.KAFKA && warnedOfLevel.compareAndSet(false, true)) {
-            LOG.warn(
-                    "Rejecting Kafka clients: they need feature level {}, but the cluster is at {}; upgrade every broker and run `balsa cluster features --upgrade`",
-                    FeatureLevel.KAFKA,
-                    metadata.featureLevel());
-        }
         return self != null && !self.kafkaEndpoint().isEmpty();
     }
 

@@ -47,8 +47,7 @@ final class FilePreallocation {
                     JournalBlock.FrameHeader.BLANK,
                     blockCount,
                     written + i,
-                    0,
-                    JournalFormat.OLDEST);
+                    0);
         }
         handle.write(blanks.slice(0, blocks * JournalBlock.BYTES), (long) written * JournalBlock.BYTES);
         written += blocks;

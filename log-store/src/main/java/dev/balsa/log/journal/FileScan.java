@@ -97,9 +97,9 @@ final class FileScan {
                 return;
             }
             int format = JournalBlock.format(chunk, at);
-            if (format > JournalFormat.LATEST.number()) {
+            if (format > JournalBlock.FORMAT) {
                 throw new IOException(file.path() + " has journal format " + format
-                        + ", but this version of Balsa reads formats up to " + JournalFormat.LATEST.number()
+                        + ", but this version of Balsa reads formats up to " + JournalBlock.FORMAT
                         + "; run the newer version that wrote it");
             }
             expectBlocks(JournalBlock.fileBlocks(chunk, at));

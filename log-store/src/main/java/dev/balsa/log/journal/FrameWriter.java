@@ -27,7 +27,6 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
     private int blockAt;
     private int payloadFill;
     private @Nullable Target target;
-    private volatile JournalFormat format = JournalFormat.OLDEST;
 
     FrameWriter(FileIo io, long owner, int stagingBytes) {
         if (stagingBytes < JournalBlock.BYTES || stagingBytes % JournalBlock.BYTES != 0) {
@@ -37,11 +36,6 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
         this.io = io;
         this.owner = owner;
         this.staging = FileIo.aligned(stagingBytes, Math.min(Integer.highestOneBit(stagingBytes), HUGE_PAGE_BYTES));
-    }
-
-    /** May be called from any thread. */
-    void useFormat(JournalFormat newFormat) {
-        format = newFormat;
     }
 
     long owner() {
@@ -102,7 +96,7 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
     private void finishBlock() throws IOException {
         int block = stagedFrom + blockAt / JournalBlock.BYTES;
         JournalBlock.writeHeader(
-                staging, blockAt, owner, frame, target().file().blockCount(), block, block - firstBlock, format);
+                staging, blockAt, owner, frame, target().file().blockCount(), block, block - firstBlock);
         blockAt += JournalBlock.BYTES;
         payloadFill = 0;
         if (blockAt == staging.capacity()) {

@@ -223,11 +223,6 @@ public final class Journal implements AutoCloseable {
                 && (files.liveCount() > 1 || usedBlocksInCurrent > files.blocksPerFile() / URGENT_SPARE_DIVISOR);
     }
 
-    /** Sets the format of the blocks written from now on. Thread-safe. */
-    public void useFormat(JournalFormat format) {
-        writer.useFormat(format);
-    }
-
     public JournalCounters counters() {
         return counters;
     }

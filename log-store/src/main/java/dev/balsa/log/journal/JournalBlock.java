@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
  * 52 bodyLength u32     of the frame, over all its blocks
  * 56 fileBlocks u32     blocks in the whole file, to detect truncation
  * 60 flags u16          {@link #REWRITTEN}, {@link #SEAL}, {@link #CATALOG}
- * 62 format u16         {@link JournalFormat}
+ * 62 format u16         {@link #FORMAT}
  * 64 payload            the next 4032 bytes of the body, padded with zeros
  * </pre>
  *
@@ -29,6 +29,12 @@ import java.util.zip.CRC32C;
  * that are otherwise valid.
  */
 final class JournalBlock {
+    /** The format that this version writes, and the newest that it reads. */
+    static final short FORMAT = 4;
+
+    /** Has the same layout. Earlier versions wrote it at every start, until they had read the feature level. */
+    private static final short OLDEST_FORMAT = 3;
+
     static final int BYTES = FileIo.BLOCK_BYTES;
     static final int HEADER_BYTES = 64;
     static final int PAYLOAD_BYTES = BYTES - HEADER_BYTES;
@@ -75,8 +81,7 @@ final class JournalBlock {
             FrameHeader frame,
             int fileBlocks,
             int blockInFile,
-            int blockInFrame,
-            JournalFormat format) {
+            int blockInFrame) {
         buffer.putInt(at, MAGIC);
         buffer.putLong(at + COVERED_AT, owner);
         buffer.putLong(at + GENERATION_AT, frame.generation());
@@ -88,7 +93,7 @@ final class JournalBlock {
         buffer.putInt(at + BODY_LENGTH_AT, frame.bodyLength());
         buffer.putInt(at + FILE_BLOCKS_AT, fileBlocks);
         buffer.putShort(at + FLAGS_AT, (short) frame.flags());
-        buffer.putShort(at + FORMAT_AT, format.number());
+        buffer.putShort(at + FORMAT_AT, FORMAT);
         buffer.putInt(at + CHECKSUM_AT, checksum(buffer, at));
     }
 
@@ -98,7 +103,7 @@ final class JournalBlock {
                 && buffer.getInt(at + CHECKSUM_AT) == checksum(buffer, at)
                 && buffer.getLong(at + COVERED_AT) == owner
                 && buffer.getInt(at + BLOCK_IN_FILE_AT) == blockInFile
-                && format(buffer, at) >= JournalFormat.OLDEST.number();
+                && format(buffer, at) >= OLDEST_FORMAT;
     }
 
     static int format(ByteBuffer buffer, int at) {

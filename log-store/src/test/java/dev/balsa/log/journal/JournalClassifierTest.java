@@ -95,8 +95,7 @@ class JournalClassifierTest {
                 first.header(),
                 JournalCrashImages.FILE_BLOCKS,
                 first.firstBlock(),
-                0,
-                JournalFormat.LATEST);
+                0);
         JournalScanResult scanResult = original.crashImage()
                 .with(first.file().generation(), content)
                 .image(chunk)
@@ -358,8 +357,7 @@ class JournalClassifierTest {
                     new JournalBlock.FrameHeader(generation, random.nextLong(1, 50), 0, 3, 9000, 0),
                     JournalCrashImages.FILE_BLOCKS,
                     address.block(),
-                    random.nextInt(3),
-                    JournalFormat.LATEST);
+                    random.nextInt(3));
             stale.add(address);
             corruptBlocks.remove(address);
         }

@@ -156,18 +156,6 @@ class JournalRecoveryTest {
     }
 
     @Test
-    void journalThatMixesFormatsIsReplayed() throws IOException {
-        CrashFs disk = disk(1);
-        SplittableRandom random = new SplittableRandom(1);
-        Journal journal = open(disk).resume();
-        long first = JournalCrashImages.append(journal, JournalCrashImages.records(1, random));
-        journal.useFormat(JournalFormat.V4);
-        long second = JournalCrashImages.append(journal, JournalCrashImages.records(1, random));
-
-        assertEquals(List.of(first, second), frames(open(disk.afterKill())));
-    }
-
-    @Test
     void newerFormatIsNotReportedAsCorruption() throws IOException {
         CrashFs disk = disk(1);
         open(disk).resume().close();

@@ -41,7 +41,7 @@ public final class PeerLiveness {
         this.transport = transport;
     }
 
-    /** Lets leaders quiesce. Call it once all peers understand the messages. Followers always take part. */
+    /** Lets leaders quiesce. Followers always take part. */
     public void enable() {
         isEnabled = true;
     }

@@ -224,7 +224,7 @@ public final class MultiRaftHost implements RaftHost {
         return loops.stream().map(GroupLoop::elections).reduce(ElectionCounts.NONE, ElectionCounts::plus);
     }
 
-    /** Lets idle groups quiesce. Call it once every peer supports that. Thread-safe and idempotent. */
+    /** Lets idle groups quiesce. Thread-safe and idempotent. */
     public void enableQuiescence() {
         loops.forEach(loop -> loop.execute(loop.liveness()::enable));
     }

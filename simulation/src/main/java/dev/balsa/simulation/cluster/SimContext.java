@@ -26,7 +26,7 @@ public record SimContext(
         return Randomness.stream(seed, purpose);
     }
 
-    /** Whether the seed's group quiesces when idle. The other seeds behave like a cluster below that feature level. */
+    /** Whether the seed's group quiesces when idle. */
     public boolean quiesces() {
         return seed % 3 == 0;
     }

@@ -145,10 +145,6 @@ public final class MetadataApi {
         return leaders.leader(RaftGroupId.METADATA).leaderId();
     }
 
-    public int featureLevel() {
-        return metadata.image().featureLevel();
-    }
-
     /** Returns the last known leader of a partition; see {@link LeaderAddress#isKnown}. */
     public LeaderAddress leader(PartitionImage partition) {
         return leaders.leader(partition.group());

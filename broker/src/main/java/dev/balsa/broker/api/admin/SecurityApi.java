@@ -31,7 +31,7 @@ import java.util.function.Supplier;
 
 /**
  * Manages users, ACLs and quotas. Requests are served by the active controller, and reads are linearizable. A change
- * completes once every live broker enforces it, or 2 s after its commit at the latest, and needs feature level 5.
+ * completes once every live broker enforces it, or 2 s after its commit at the latest.
  */
 public final class SecurityApi {
     private static final int PAGE_SIZE = 1_000;

@@ -6,14 +6,10 @@ import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.host.CoordinatorReply;
 import dev.balsa.broker.coordinator.group.state.Group;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.FeatureLevel;
-import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.Objects;
 import java.util.Optional;
@@ -44,12 +40,11 @@ public final class ClassicGroupApi {
      * Waits for the end of the join phase.
      *
      * @return the group in the member's generation; empty if the client must repeat its join with the offered id
-     * @throws FailureException {@code UNSUPPORTED_VERSION} below feature level 7
      */
     public CompletableFuture<Optional<Group>> join(RequestContext context, GroupRequest.ClassicJoin join, int sizeBytes)
             throws FailureException {
         accessControl.of(context).require(AclOperation.READ, Resource.group(join.group()));
-        checkFeatureLevel();
+        checkHasMetadata();
         return await(context, join, sizeBytes).thenApply(reply -> Optional.ofNullable(reply.group()));
     }
 
@@ -87,18 +82,9 @@ public final class ClassicGroupApi {
         });
     }
 
-    private void checkFeatureLevel() throws FailureException {
-        MetadataImage image = metadata.image();
-        if (image.brokers().isEmpty()) {
+    private void checkHasMetadata() throws FailureException {
+        if (metadata.image().brokers().isEmpty()) {
             throw Failures.noLeader("this broker has not received the cluster metadata yet")
-                    .toException();
-        }
-        if (image.featureLevel() < FeatureLevel.KAFKA) {
-            throw Failure.of(
-                            ErrorReason.UNSUPPORTED_VERSION,
-                            "classic groups need feature level " + FeatureLevel.KAFKA + " and the cluster is at "
-                                    + image.featureLevel()
-                                    + "; upgrade all brokers, then run `balsa cluster features --upgrade`")
                     .toException();
         }
     }

@@ -38,7 +38,7 @@ import java.util.concurrent.Executor;
 
 /**
  * Transactions, served by the coordinator of their transactional id. Methods that name an id throw {@code
- * INVALID_TRANSACTIONAL_ID} for an invalid one, and {@code UNSUPPORTED_VERSION} below feature level 3.
+ * INVALID_TRANSACTIONAL_ID} for an invalid one.
  */
 public final class TransactionApi {
     private static final int PAGE_SIZE = 2_000;

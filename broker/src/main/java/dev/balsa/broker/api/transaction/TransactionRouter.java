@@ -11,8 +11,6 @@ import dev.balsa.broker.coordinator.transaction.TransactionReply;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.FeatureLevel;
-import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
@@ -49,17 +47,8 @@ public final class TransactionRouter extends CoordinatorRouter<TransactionCoordi
                                     + MAX_ID_BYTES + " bytes without control characters")
                     .toException();
         }
-        MetadataImage image = metadata.image();
-        if (image.brokers().isEmpty()) {
+        if (metadata.image().brokers().isEmpty()) {
             throw Failures.noLeader("this broker has not received the cluster metadata yet")
-                    .toException();
-        }
-        if (image.featureLevel() < FeatureLevel.TRANSACTIONS) {
-            throw Failure.of(
-                            ErrorReason.UNSUPPORTED_VERSION,
-                            "transactions need feature level " + FeatureLevel.TRANSACTIONS + " and the cluster is at "
-                                    + image.featureLevel()
-                                    + "; upgrade all brokers, then run `balsa cluster features --upgrade`")
                     .toException();
         }
     }

@@ -142,7 +142,7 @@ public final class LocalRecovery {
      * time.
      */
     private Proposal fenceRecord(List<ReplicaId> fenced) {
-        List<MetadataRecord> records = new MetadataRecord.DirectoriesFenced(fenced).withFeatureLevel();
+        List<MetadataRecord> records = List.of(new MetadataRecord.DirectoriesFenced(fenced));
         long nowMs = wallClock.millis();
         return new RecordProposal(MetadataRecordBatch.encode(records, nowMs), records.size(), nowMs);
     }

@@ -6,7 +6,6 @@ import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.replication.ControllerLink;
-import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.Set;
@@ -30,7 +29,6 @@ public final class BrokerSession {
     private final SessionSettings settings;
     private final ControllerLink link;
     private final MetadataSource metadata;
-    private final Supplier<DiskStats> stats;
     private final MonotonicClock clock;
     private final Consumer<String> fatal;
 
@@ -48,7 +46,6 @@ public final class BrokerSession {
 
     /**
      * @param registration first called on the first tick, after the listeners are bound
-     * @param stats sent with each heartbeat
      * @param fatal stops the broker with the given reason
      */
     public BrokerSession(
@@ -57,7 +54,6 @@ public final class BrokerSession {
             SessionSettings settings,
             ControllerLink link,
             MetadataSource metadata,
-            Supplier<DiskStats> stats,
             MonotonicClock clock,
             Consumer<String> fatal) {
         this.brokerId = brokerId;
@@ -65,7 +61,6 @@ public final class BrokerSession {
         this.settings = settings;
         this.link = link;
         this.metadata = metadata;
-        this.stats = stats;
         this.clock = clock;
         this.fatal = fatal;
         this.dueNanos = clock.nanos();
@@ -94,7 +89,7 @@ public final class BrokerSession {
             }
             callInFlight = true;
         }
-        if (registered && !lacksKafkaEndpoint() && !mayAwaitLostEntry()) {
+        if (registered && !mayAwaitLostEntry()) {
             heartbeat();
         } else {
             register();
@@ -105,20 +100,6 @@ public final class BrokerSession {
     private boolean mayAwaitLostEntry() {
         MetadataImage image = metadata.image();
         return image.version() < requiredVersion && image.fenced().size() != fencedAtRegistration;
-    }
-
-    /** Whether the feature level was raised after the controller had stored the registration without that address. */
-    private boolean lacksKafkaEndpoint() {
-        MetadataImage image = metadata.image();
-        BrokerRegistration stored = image.broker(brokerId);
-        return image.version() >= requiredVersion
-                && stored != null
-                && stored.kafkaEndpoint().isEmpty()
-                && !registration
-                        .get()
-                        .atLevel(image.featureLevel())
-                        .kafkaEndpoint()
-                        .isEmpty();
     }
 
     private void register() {
@@ -135,7 +116,7 @@ public final class BrokerSession {
     }
 
     private void heartbeat() {
-        var _ = link.heartbeat(registration.get(), stats.get())
+        var _ = link.heartbeat(registration.get())
                 .whenComplete((aliveIds, thrown) -> onComplete(thrown, () -> {
                     alive = new TreeSet<>(aliveIds);
                     return settings.heartbeatNanos();

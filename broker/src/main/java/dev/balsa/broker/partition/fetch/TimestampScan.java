@@ -96,7 +96,7 @@ record TimestampScan(
             }
             return Optional.empty();
         } catch (InvalidBatchException e) {
-            // Brokers of feature level 1 stored compressed batches unchecked. A lookup must not skip their records.
+            // A lookup must not skip the records of a batch that it cannot decode.
             long offset = Math.max(entry.header().baseOffset(), fromOffset);
             return Optional.of(new TimestampMatch(offset, entry.header().maxTimestampMs(), leaderEpoch));
         }

@@ -2,7 +2,6 @@ package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.CleanupPolicy;
-import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.TimestampType;
@@ -35,10 +34,7 @@ public record ProducePolicy(
         return new ProducePolicy(
                 (int) defaults.valueOf(TopicOption.MAX_MESSAGE_BYTES, configs),
                 defaults.timestampType(configs),
-                // Below this level the option cannot be raised, and older leaders have no limit.
-                image.featureLevel() < FeatureLevel.OPERATIONS
-                        ? Long.MAX_VALUE
-                        : defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_AFTER_MAX_MS, configs),
+                defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_AFTER_MAX_MS, configs),
                 defaults.cleanupPolicy(configs));
     }
 

@@ -11,8 +11,8 @@ import java.util.zip.CRC32C;
  * Serializes a partition's producer snapshot. Big-endian: version u32, applied index u64, lists, then a CRC32C u32 of
  * all preceding bytes. A list is a count u32, and per element a length u32 and its bytes. Version 1 has a list of
  * {@link ProducerState}. Version 2 adds lists of {@link TransactionState} and {@link AbortedChunk}; it is written only
- * if they have elements, which takes feature level 3. Version 3 adds a list of one {@link CompactionState}; it is
- * written only for a compacted partition, which takes feature level 8.
+ * if they have elements. Version 3 adds a list of one {@link CompactionState}; it is written only for a compacted
+ * partition.
  */
 final class ProducerSnapshotCodec {
     private static final int WITHOUT_TRANSACTIONS = 1;

@@ -5,11 +5,7 @@ import java.util.OptionalInt;
 
 /** The peer protocol versions that a broker supports, both bounds inclusive. */
 record ProtocolVersions(int min, int max) {
-    /**
-     * Version 3 adds optional handshake fields and peer services. Version 4 adds the messages of quiescent groups,
-     * which are sent only from the feature level that guarantees it.
-     */
-    static final ProtocolVersions SUPPORTED = new ProtocolVersions(2, 4);
+    static final ProtocolVersions SUPPORTED = new ProtocolVersions(4, 4);
 
     static ProtocolVersions of(PeerHello hello) {
         return new ProtocolVersions(

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.replication.ControllerLink;
-import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -27,7 +26,7 @@ class ProducerIdBlocksTest {
         }
 
         @Override
-        public CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration, DiskStats stats) {
+        public CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration) {
             throw new UnsupportedOperationException();
         }
 

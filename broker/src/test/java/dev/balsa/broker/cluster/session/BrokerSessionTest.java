@@ -6,12 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BrokerRegistration;
-import dev.balsa.broker.metadata.FeatureLevel;
-import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.replication.ControllerLink;
-import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -36,7 +32,7 @@ class BrokerSessionTest {
         }
 
         @Override
-        public CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration, DiskStats stats) {
+        public CompletableFuture<List<Integer>> heartbeat(BrokerRegistration registration) {
             heartbeats.add(new CompletableFuture<>());
             return heartbeats.getLast();
         }
@@ -54,16 +50,14 @@ class BrokerSessionTest {
 
     private final ScriptedLink link = new ScriptedLink();
     private final List<String> fatal = new ArrayList<>();
-    private BrokerRegistration self = SELF;
     private long nowNanos;
     private MetadataImage image = MetadataImage.EMPTY;
     private final BrokerSession session = new BrokerSession(
             1,
-            () -> self,
+            () -> SELF,
             new SessionSettings(500, 100, 2_000),
             link,
             () -> image,
-            () -> new DiskStats("OPEN", 0, 0),
             () -> nowNanos,
             fatal::add);
 
@@ -83,35 +77,6 @@ class BrokerSessionTest {
         link.registrations.getFirst().complete(5L);
         assertFalse(session.isReady(), "the registration is at index 5, nothing is applied here");
         image = MetadataImage.EMPTY.withVersion(5);
-        assertTrue(session.isReady());
-    }
-
-    @Test
-    void registersItsKafkaAddressAgainOnceTheLevelAllowsIt() {
-        self = new BrokerRegistration(1, SELF.incarnation(), "h:1", "p:1", "", false, SELF.features(), "k:1");
-        image = new ImageBuilder(image)
-                .version(5)
-                .apply(new MetadataRecord.BrokerRegistered(SELF))
-                .image();
-        register(5);
-        session.tick();
-        link.heartbeats.getLast().complete(List.of(1));
-        assertEquals(1, link.registrations.size());
-
-        image = new ImageBuilder(image)
-                .version(6)
-                .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.KAFKA))
-                .image();
-        nowNanos += 500;
-        register(7);
-        assertEquals(2, link.registrations.size());
-
-        image = new ImageBuilder(image)
-                .version(7)
-                .apply(new MetadataRecord.BrokerRegistered(self))
-                .image();
-        session.tick();
-        assertEquals(2, link.registrations.size());
         assertTrue(session.isReady());
     }
 

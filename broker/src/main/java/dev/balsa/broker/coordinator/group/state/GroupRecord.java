@@ -104,7 +104,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    /** A record of a group that uses the classic protocol. Needs feature level 7. */
+    /** A record of a group that uses the classic protocol. */
     sealed interface Classic extends GroupRecord {}
 
     /**
