@@ -92,8 +92,7 @@ public final class ErrorMapper {
             case TOO_FEW_BROKERS, INVALID_REPLICATION_FACTOR ->
                 "a lower --replication-factor, or more brokers (balsa cluster status)";
             case INVALID_NAME -> "letters, digits, dot, underscore and hyphen, at most 249 of them";
-            case INVALID_PARTITIONS ->
-                "a partition count within this limit; balsa topic list shows the current counts";
+            case INVALID_PARTITIONS -> "a partition count within this limit; balsa topic list shows the current counts";
             case INVALID_CONFIG -> "balsa topic describe, which shows the options and their values";
             case INVALID_RECORD -> "--key-separator, if the topic is compacted";
             case POLICY_VIOLATION -> "balsa topic describe, which shows the cleanup.policy";

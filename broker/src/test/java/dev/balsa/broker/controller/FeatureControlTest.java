@@ -20,7 +20,6 @@ import dev.balsa.broker.metadata.MetadataRecord.FeatureLevelRaised;
 import dev.balsa.broker.metadata.MetadataRecordBatch;
 import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.testing.TestState;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.ReplicaId;
 import java.nio.ByteBuffer;
 import java.util.List;

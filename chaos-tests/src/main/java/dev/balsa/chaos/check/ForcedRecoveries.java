@@ -1,8 +1,8 @@
 package dev.balsa.chaos.check;
 
 import dev.balsa.chaos.history.AckLevel;
-import dev.balsa.chaos.history.HistoryEvent.FaultPhase;
 import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.history.HistoryEvent.FaultPhase;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.chaos.plan.FaultKind;
 import java.util.ArrayList;

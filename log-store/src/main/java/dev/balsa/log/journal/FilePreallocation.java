@@ -41,13 +41,7 @@ final class FilePreallocation {
         int blocks = Math.min(blanks.capacity() / JournalBlock.BYTES, blockCount - written);
         for (int i = 0; i < blocks; i++) {
             JournalBlock.writeHeader(
-                    blanks,
-                    i * JournalBlock.BYTES,
-                    owner,
-                    JournalBlock.FrameHeader.BLANK,
-                    blockCount,
-                    written + i,
-                    0);
+                    blanks, i * JournalBlock.BYTES, owner, JournalBlock.FrameHeader.BLANK, blockCount, written + i, 0);
         }
         handle.write(blanks.slice(0, blocks * JournalBlock.BYTES), (long) written * JournalBlock.BYTES);
         written += blocks;

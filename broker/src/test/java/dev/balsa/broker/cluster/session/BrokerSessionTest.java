@@ -53,13 +53,7 @@ class BrokerSessionTest {
     private long nowNanos;
     private MetadataImage image = MetadataImage.EMPTY;
     private final BrokerSession session = new BrokerSession(
-            1,
-            () -> SELF,
-            new SessionSettings(500, 100, 2_000),
-            link,
-            () -> image,
-            () -> nowNanos,
-            fatal::add);
+            1, () -> SELF, new SessionSettings(500, 100, 2_000), link, () -> image, () -> nowNanos, fatal::add);
 
     private void register(long version) {
         session.tick();
