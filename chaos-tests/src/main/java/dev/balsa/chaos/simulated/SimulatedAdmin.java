@@ -76,6 +76,22 @@ final class SimulatedAdmin extends RawClient {
                         retry.accept(response);
                     }
                 },
+                failure -> {
+                    if (lostBrokers.isEmpty() || !failure.reason().equals("INVALID_REQUEST")) {
+                        retry.accept(failure);
+                    } else {
+                        failAfter(deadlineMs, "cluster recover did not complete", failure);
+                        recoverAsPlanned(deadlineMs, then, retry);
+                    }
+                });
+    }
+
+    /** A recovery rejects the id of a decommissioned broker, so the operator takes the lost brokers from a dry run. */
+    private void recoverAsPlanned(long deadlineMs, Runnable then, Consumer<Object> retry) {
+        call(
+                MaintenanceServiceGrpc.getRecoverClusterMethod(),
+                RecoverClusterRequest.getDefaultInstance(),
+                plan -> recover(plan.getUnreachableBrokersList(), deadlineMs, then),
                 retry::accept);
     }
 
