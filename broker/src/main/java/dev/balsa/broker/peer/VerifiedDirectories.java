@@ -2,7 +2,7 @@ package dev.balsa.broker.peer;
 
 import dev.balsa.raft.ReplicaId;
 
-/** What rollback detection has established about the data directories of other nodes. Thread-safe. */
+/** Reports which data directories of peers rollback detection has admitted or fenced. Thread-safe. */
 public interface VerifiedDirectories {
     /** Returns whether this start of a peer may replicate with this node. */
     boolean isAdmitted(int nodeId, long startId);

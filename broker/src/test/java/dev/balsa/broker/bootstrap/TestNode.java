@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 final class TestNode implements RollbackDetector.Host {
     private static final Path DATA = Path.of("/data");
 
-    /** What all nodes of a test share. */
+    /** Holds the voter sets and the start counter of a test cluster. */
     static final class Cluster {
         private final List<List<Integer>> groups;
         private long starts;

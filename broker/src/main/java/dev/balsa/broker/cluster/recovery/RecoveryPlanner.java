@@ -117,7 +117,7 @@ final class RecoveryPlanner {
         return lost;
     }
 
-    /** Where the groups that are ready to be forced will continue. Internal topics have no committed offsets. */
+    /** Returns the log end offset of each partition to recover. Skips internal topics, which no group consumes. */
     List<PartitionCut> cuts(List<LostGroup> groups) {
         if (!live.values().stream().allMatch(BrokerInspection::appliesCuts)) {
             // Commits through a broker that has skipped a cut would look older than the cut, and be moved back to it.

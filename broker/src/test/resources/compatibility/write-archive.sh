@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
-# Writes level-4.zip, a data directory of the last version at feature level 4 (commit d798c71e).
-# OldDataDirectoryTest checks that it is rejected.
-# Usage: level-4.sh PATH/TO/THAT/VERSION/bin/balsa. The archive must never be rewritten by a later version.
+# Writes level-LEVEL.zip, a data directory for OldDataDirectoryTest: level 4 by commit d798c71e, level 8 by 9c266aed.
+# Usage: write-archive.sh PATH/TO/THAT/VERSION/bin/balsa LEVEL. An archive must never be rewritten by a later version.
 set -euo pipefail
 balsa=$1
-archive=$(cd "$(dirname "$0")" && pwd)/level-4.zip
+archive=$(cd "$(dirname "$0")" && pwd)/level-${2:?give the feature level of that version}.zip
 work=$(mktemp -d)
 cd "$work"
 export BALSA_BOOTSTRAP=127.0.0.1:21092
