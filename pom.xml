@@ -15,7 +15,8 @@
     <module>proto</module>
     <module>common</module>
     <module>raft</module>
-    <module>mutation-kit</module>
+    <module>log-io</module>
+    <module>test-support</module>
     <module>simulation</module>
     <module>log-store</module>
     <module>client</module>
@@ -27,6 +28,7 @@
     <module>chaos-tests</module>
     <module>bench</module>
     <module>deploy</module>
+    <module>system-tests</module>
   </modules>
 
   <properties>
@@ -119,7 +121,12 @@
       </dependency>
       <dependency>
         <groupId>dev.balsa</groupId>
-        <artifactId>balsa-mutation-kit</artifactId>
+        <artifactId>balsa-log-io</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>balsa-test-support</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -164,7 +171,18 @@
       </dependency>
       <dependency>
         <groupId>dev.balsa</groupId>
-        <artifactId>balsa-log-store</artifactId>
+        <artifactId>balsa-bench</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>balsa-broker</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>balsa-chaos-tests</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>

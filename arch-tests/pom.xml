@@ -66,16 +66,7 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
-      <artifactId>balsa-log-store</artifactId>
-      <version>${project.version}</version>
-      <classifier>test-kit</classifier>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.balsa</groupId>
-      <artifactId>balsa-broker</artifactId>
-      <version>${project.version}</version>
-      <classifier>test-kit</classifier>
+      <artifactId>balsa-test-support</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

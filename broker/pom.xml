@@ -101,15 +101,7 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
-      <artifactId>balsa-log-store</artifactId>
-      <version>${project.version}</version>
-      <classifier>test-kit</classifier>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.balsa</groupId>
-      <artifactId>balsa-log-store</artifactId>
-      <type>test-jar</type>
+      <artifactId>balsa-test-support</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -131,28 +123,18 @@
 
   <build>
     <plugins>
+      <!-- The tests of the front ends use the in-process cluster. It needs the broker, so it cannot be in test-support. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
-          <!-- Test doubles go into a jar of their own, which is not on a broker's class path. -->
           <execution>
-            <id>default-jar</id>
-            <configuration>
-              <excludes>
-                <exclude>**/MemoryStateStore*</exclude>
-              </excludes>
-            </configuration>
-          </execution>
-          <execution>
-            <id>test-kit</id>
             <goals>
-              <goal>jar</goal>
+              <goal>test-jar</goal>
             </goals>
             <configuration>
-              <classifier>test-kit</classifier>
               <includes>
-                <include>**/MemoryStateStore*</include>
+                <include>**/LocalBrokers*</include>
               </includes>
             </configuration>
           </execution>

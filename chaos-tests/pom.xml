@@ -45,15 +45,7 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
-      <artifactId>balsa-log-store</artifactId>
-      <version>${project.version}</version>
-      <classifier>test-kit</classifier>
-    </dependency>
-    <dependency>
-      <groupId>dev.balsa</groupId>
-      <artifactId>balsa-broker</artifactId>
-      <version>${project.version}</version>
-      <classifier>test-kit</classifier>
+      <artifactId>balsa-test-support</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>
@@ -76,11 +68,6 @@
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
       <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.balsa</groupId>
-      <artifactId>balsa-mutation-kit</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -117,6 +104,23 @@
             <goals>
               <goal>generate</goal>
             </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- For system-tests. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <includes>
+                <include>**/Requirement*</include>
+              </includes>
+            </configuration>
           </execution>
         </executions>
       </plugin>

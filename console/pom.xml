@@ -33,6 +33,12 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>balsa-broker</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>balsa-client</artifactId>
       <scope>test</scope>
     </dependency>

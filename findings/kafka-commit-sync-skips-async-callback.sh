@@ -2,7 +2,7 @@
 # kafka-clients 4.4.0, classic group protocol: commitSync with no offsets can return before the callback of an earlier
 # commitAsync has run. It waits for commits in flight, but not for one that is still waiting for the coordinator to be
 # found. Earlier Javadoc of KafkaConsumer.commitSync promised without condition that such callbacks have run.
-# Found by bench/differential. Balsa's consumer waits in both cases.
+# Found by system-tests/differential. Balsa's consumer waits in both cases.
 #
 # Output seen:
 #   coordinator unknown: callback ran = false

@@ -19,12 +19,16 @@
       <artifactId>balsa-raft</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-log-io</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
-      <artifactId>balsa-mutation-kit</artifactId>
+      <artifactId>balsa-test-support</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -33,42 +37,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <!-- Test doubles go into a jar of their own, which is not on a broker's class path. -->
-          <execution>
-            <id>default-jar</id>
-            <configuration>
-              <excludes>
-                <exclude>dev/balsa/log/crash/**</exclude>
-              </excludes>
-            </configuration>
-          </execution>
-          <execution>
-            <id>test-kit</id>
-            <goals>
-              <goal>jar</goal>
-            </goals>
-            <configuration>
-              <classifier>test-kit</classifier>
-              <includes>
-                <include>dev/balsa/log/crash/**</include>
-              </includes>
-            </configuration>
-          </execution>
-          <execution>
-            <id>test-classes</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -20,7 +20,7 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
-      <artifactId>balsa-mutation-kit</artifactId>
+      <artifactId>balsa-test-support</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -39,7 +39,7 @@
       <excludes>
         <exclude>dev.balsa:balsa-chaos-tests</exclude>
         <exclude>dev.balsa:balsa-simulation</exclude>
-        <exclude>dev.balsa:*:jar:test-kit:*</exclude>
+        <exclude>dev.balsa:balsa-test-support</exclude>
         <exclude>com.carrotsearch:hppc</exclude>
         <exclude>gg.jte:*</exclude>
       </excludes>
@@ -54,7 +54,7 @@
       <includes>
         <include>dev.balsa:balsa-chaos-tests</include>
         <include>dev.balsa:balsa-simulation</include>
-        <include>dev.balsa:*:jar:test-kit:*</include>
+        <include>dev.balsa:balsa-test-support</include>
         <include>com.carrotsearch:hppc</include>
         <include>gg.jte:*</include>
       </includes>

@@ -21,10 +21,10 @@ class ModuleDependencyTest {
                 .check(Product.CLASSES);
     }
 
-    /** These classes are in lib/tools, so a reference would compile but fail in the distribution. */
+    /** Most of these classes are in lib/tools, which is not on the class path of a broker. */
     @Test
     void productionCodeDoesNotDependOnTestTools() {
-        String tools = "dev[.]balsa[.](simulation[.]|log[.]crash[.]|.*[.]MemoryStateStore).*";
+        String tools = "dev[.]balsa[.](simulation[.]|mutation[.]|log[.]crash[.]|.*[.]MemoryStateStore).*";
         noClasses()
                 .that()
                 .haveNameNotMatching(tools)

@@ -6,11 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import dev.balsa.broker.config.ConfigException;
-import dev.balsa.broker.config.ConfigReader;
-import dev.balsa.broker.config.PortBlock;
-import dev.balsa.broker.server.BrokerDependencies;
-import dev.balsa.broker.server.BrokerLogging;
-import dev.balsa.broker.server.BrokerSettings;
+import dev.balsa.broker.server.LocalBrokers;
 import dev.balsa.broker.server.Node;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,76 +14,51 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 
 /** Real brokers in this process, with requests to their consoles. */
 final class LocalCluster implements AutoCloseable {
-    private final PortBlock ports = PortBlock.reserve();
-    private final Map<Integer, Node> nodes = new TreeMap<>();
-    private final Path directory;
-    private final int size;
+    private final LocalBrokers brokers;
 
     LocalCluster(Path directory, int size) throws IOException {
-        BrokerLogging.install();
-        this.directory = directory;
-        this.size = size;
+        brokers = new LocalBrokers(directory, size, size)
+                .option("offsets.topic.num.partitions", "1")
+                .option("transaction.state.log.num.partitions", "1");
     }
 
     void start(int id, Map<String, String> overrides) throws IOException, ConfigException {
-        Map<String, String> options = new HashMap<>();
-        options.put("node.id", Integer.toString(id));
-        options.put("log.dir", directory.resolve("broker-" + id).toString());
-        options.put("listener", "127.0.0.1:" + port(id, 0));
-        options.put("peer.listener", "127.0.0.1:" + port(id, 1));
-        options.put("http.listener", "127.0.0.1:" + port(id, 2));
-        options.put(
-                "controller.quorum.voters",
-                IntStream.rangeClosed(1, size)
-                        .mapToObj(voter -> voter + "@127.0.0.1:" + port(voter, 1))
-                        .collect(Collectors.joining(",")));
-        options.put("journal.file.bytes", "4MiB");
-        options.put("journal.files", "4");
-        options.put("shutdown.timeout.ms", "200");
-        options.put("auto.leader.rebalance.enable", "false");
-        options.put("offsets.topic.num.partitions", "1");
-        options.put("transaction.state.log.num.partitions", "1");
+        Map<String, String> options = new HashMap<>(Map.of("http.listener", "127.0.0.1:" + httpPort(id)));
         options.putAll(overrides);
-        var settings = BrokerSettings.of(new ConfigReader().overrides(options).read());
-        nodes.put(
-                id,
-                Node.start(settings, BrokerDependencies.system(), reason -> System.err.println(id + ": " + reason)));
+        brokers.launch(id, options);
     }
 
     void awaitReady() {
-        eventually(() -> assertTrue(nodes.values().stream().allMatch(Node::isReady)));
+        eventually(() -> assertTrue(brokers.runningIds().stream().map(brokers::node).allMatch(Node::isReady)));
     }
 
     void stop(int id) {
-        nodes.remove(id).close();
+        brokers.stop(id);
     }
 
     Map<String, Object> clientOptions(Map<String, Object> more) {
         Map<String, Object> options = new HashMap<>(more);
-        options.put("bootstrap.servers", "127.0.0.1:" + port(1, 0));
+        options.put("bootstrap.servers", "127.0.0.1:" + brokers.clientPort(1));
         return options;
     }
 
     int httpPort(int id) {
-        return port(id, 2);
+        return brokers.frontEndPort(id);
     }
 
     Reply get(int id, String target) throws IOException {
-        return Reply.request(port(id, 2), "GET " + target, "", "Host: localhost");
+        return Reply.request(httpPort(id), "GET " + target, "", "Host: localhost");
     }
 
     /** @param json with single quotes */
     Reply post(int id, String target, String json) throws IOException {
         return Reply.request(
-                port(id, 2),
+                httpPort(id),
                 "POST " + target,
                 json.replace('\'', '"'),
                 "Host: localhost",
@@ -122,13 +93,8 @@ final class LocalCluster implements AutoCloseable {
                 .untilAsserted(assertion);
     }
 
-    private int port(int id, int listener) {
-        return ports.first() + 3 * id + listener;
-    }
-
     @Override
     public void close() {
-        nodes.values().parallelStream().forEach(Node::close);
-        ports.close();
+        brokers.close();
     }
 }

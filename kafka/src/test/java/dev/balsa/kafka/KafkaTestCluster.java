@@ -5,12 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.config.ConfigException;
-import dev.balsa.broker.config.ConfigReader;
-import dev.balsa.broker.config.PortBlock;
-import dev.balsa.broker.server.BrokerDependencies;
-import dev.balsa.broker.server.BrokerLogging;
-import dev.balsa.broker.server.BrokerSettings;
-import dev.balsa.broker.server.Node;
+import dev.balsa.broker.server.LocalBrokers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,8 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -37,17 +31,16 @@ import org.awaitility.core.ThrowingRunnable;
 public final class KafkaTestCluster implements AutoCloseable {
     public static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-    private final PortBlock ports = PortBlock.reserve();
-    private final Map<Integer, Node> nodes = new ConcurrentHashMap<>();
-    private final Path directory;
+    private final LocalBrokers brokers;
     private final int size;
     private final Map<String, String> overrides;
 
     /** Starts the brokers and waits until they are ready. */
     public KafkaTestCluster(Path directory, int size, Map<String, String> overrides)
             throws IOException, ConfigException {
-        BrokerLogging.install();
-        this.directory = directory;
+        brokers = new LocalBrokers(directory, size, size)
+                .option("offsets.topic.num.partitions", "1")
+                .option("transaction.state.log.num.partitions", "1");
         this.size = size;
         this.overrides = overrides;
         for (int id = 1; id <= size; id++) {
@@ -58,49 +51,35 @@ public final class KafkaTestCluster implements AutoCloseable {
 
     /** Starts a broker that is not running. */
     public void start(int id) throws IOException, ConfigException {
-        Map<String, String> options = new HashMap<>();
-        options.put("node.id", Integer.toString(id));
-        options.put("log.dir", directory.resolve("broker-" + id).toString());
-        options.put("listener", address(id, 0));
-        options.put("peer.listener", address(id, 1));
-        options.put("kafka.listener", address(id, 2));
-        options.put("controller.quorum.voters", join(voter -> voter + "@" + address(voter, 1)));
-        options.put("journal.file.bytes", "4MiB");
-        options.put("journal.files", "4");
-        options.put("shutdown.timeout.ms", "200");
-        options.put("auto.leader.rebalance.enable", "false");
-        options.put("offsets.topic.num.partitions", "1");
-        options.put("transaction.state.log.num.partitions", "1");
+        Map<String, String> options = new HashMap<>(Map.of("kafka.listener", "127.0.0.1:" + kafkaPort(id)));
         options.putAll(overrides);
-        var settings = BrokerSettings.of(new ConfigReader().overrides(options).read());
-        nodes.put(
-                id,
-                Node.start(settings, BrokerDependencies.system(), reason -> System.err.println(id + ": " + reason)));
+        brokers.launch(id, options);
     }
 
     /** Waits until the running brokers are ready and know of each other. */
     public void awaitReady() {
-        eventually(() -> assertTrue(nodes.values().stream()
+        eventually(() -> assertTrue(brokers.runningIds().stream()
+                .map(brokers::node)
                 .allMatch(node ->
                         node.isReady() && node.broker().image().brokers().size() == size)));
     }
 
     public void stop(int id) {
-        nodes.remove(id).close();
+        brokers.stop(id);
     }
 
     /** The Kafka listeners. */
     public String bootstrap() {
-        return join(id -> address(id, 2));
+        return addresses(this::kafkaPort);
     }
 
     /** The gRPC listeners. */
     public String grpcBootstrap() {
-        return join(id -> address(id, 0));
+        return addresses(brokers::clientPort);
     }
 
     public int kafkaPort(int id) {
-        return port(id, 2);
+        return brokers.frontEndPort(id);
     }
 
     /** Returns the options of a Kafka client, with defaults apart from the given ones. */
@@ -129,8 +108,8 @@ public final class KafkaTestCluster implements AutoCloseable {
                     .all()
                     .get();
         }
-        eventually(() -> nodes.values()
-                .forEach(node -> assertNotNull(node.broker().image().topic(name))));
+        eventually(() -> brokers.runningIds()
+                .forEach(id -> assertNotNull(brokers.broker(id).image().topic(name))));
     }
 
     /** Reads a partition from its start until the consumer's position has reached {@code endOffset}. */
@@ -156,21 +135,14 @@ public final class KafkaTestCluster implements AutoCloseable {
                 .untilAsserted(assertion);
     }
 
-    private String join(IntFunction<String> perBroker) {
-        return IntStream.rangeClosed(1, size).mapToObj(perBroker).collect(Collectors.joining(","));
-    }
-
-    private String address(int id, int listener) {
-        return "127.0.0.1:" + port(id, listener);
-    }
-
-    private int port(int id, int listener) {
-        return ports.first() + 3 * id + listener;
+    private String addresses(IntUnaryOperator port) {
+        return IntStream.rangeClosed(1, size)
+                .mapToObj(id -> "127.0.0.1:" + port.applyAsInt(id))
+                .collect(Collectors.joining(","));
     }
 
     @Override
     public void close() {
-        nodes.values().parallelStream().forEach(Node::close);
-        ports.close();
+        brokers.close();
     }
 }

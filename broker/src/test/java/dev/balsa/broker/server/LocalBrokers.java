@@ -23,13 +23,14 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
-/** Real brokers in this process: own directories, real files, loopback ports. */
-final class LocalBrokers implements AutoCloseable {
+/** Real brokers in this process, with real files and loopback ports. The tests of the front ends use it too. */
+public final class LocalBrokers implements AutoCloseable {
 
     private final Path directory;
     private final int disks;
@@ -37,12 +38,12 @@ final class LocalBrokers implements AutoCloseable {
     private final PortBlock ports = PortBlock.reserve();
     private final Map<String, String> overrides = new TreeMap<>();
     private final Map<Integer, Duration> clockErrors = new ConcurrentHashMap<>();
-    private final Map<Integer, Node> running = new TreeMap<>();
+    private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
     private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<String> fatal = new ConcurrentLinkedQueue<>();
 
     /** Configures brokers 1 to {@code brokers}, of which the first {@code voters} are controllers. */
-    LocalBrokers(Path directory, int brokers, int voters) throws IOException {
+    public LocalBrokers(Path directory, int brokers, int voters) throws IOException {
         this(directory, brokers, voters, 1);
     }
 
@@ -61,12 +62,17 @@ final class LocalBrokers implements AutoCloseable {
         return broker(runningIds().getFirst()).clusterId();
     }
 
-    int clientPort(int id) {
-        return ports.first() + 2 * id;
+    public int clientPort(int id) {
+        return ports.first() + 3 * id;
     }
 
     int peerPort(int id) {
         return clientPort(id) + 1;
+    }
+
+    /** A free port for the broker's HTTP or Kafka listener. */
+    public int frontEndPort(int id) {
+        return clientPort(id) + 2;
     }
 
     /** Wipes the disk of a stopped broker. */
@@ -93,7 +99,7 @@ final class LocalBrokers implements AutoCloseable {
     }
 
     /** Sets an option for all brokers started afterwards. */
-    LocalBrokers option(String key, String value) {
+    public LocalBrokers option(String key, String value) {
         overrides.put(key, value);
         return this;
     }
@@ -149,6 +155,13 @@ final class LocalBrokers implements AutoCloseable {
         return node;
     }
 
+    /** Starts a node with additional options, without waiting for it. */
+    public void launch(int id, Map<String, String> more) throws IOException, ConfigException {
+        Map<String, String> options = options(id);
+        options.putAll(more);
+        launch(id, options, new NioFileIo());
+    }
+
     /** Starts a node without waiting for it. */
     Node launch(int id, Map<String, String> options, FileIo files) throws IOException, ConfigException {
         BrokerDependencies system = BrokerDependencies.system();
@@ -170,15 +183,15 @@ final class LocalBrokers implements AutoCloseable {
                 .untilAsserted(() -> assertNotNull(node.broker(), node::waitingFor));
     }
 
-    Node node(int id) {
+    public Node node(int id) {
         return Objects.requireNonNull(running.get(id));
     }
 
-    Broker broker(int id) {
+    public Broker broker(int id) {
         return Objects.requireNonNull(node(id).broker());
     }
 
-    List<Integer> runningIds() {
+    public List<Integer> runningIds() {
         return List.copyOf(running.keySet());
     }
 
@@ -188,7 +201,7 @@ final class LocalBrokers implements AutoCloseable {
         stop(id);
     }
 
-    void stop(int id) {
+    public void stop(int id) {
         Objects.requireNonNull(running.remove(id)).close();
     }
 

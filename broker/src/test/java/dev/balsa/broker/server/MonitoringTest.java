@@ -158,7 +158,7 @@ class MonitoringTest {
     }
 
     private int httpPort(int id) {
-        return brokers.clientPort(id) + 200;
+        return brokers.frontEndPort(id);
     }
 
     private void commit(String topic, int partition, long offset) {

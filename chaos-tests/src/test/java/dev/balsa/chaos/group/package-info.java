@@ -1,5 +1,0 @@
-/** Consumer group fault tests: member processes that record their histories, and a checker for those histories. */
-@NullMarked
-package dev.balsa.chaos.group;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Tests of broker memory bounds, using real processes with the distribution's heap size and hostile clients. */
-@NullMarked
-package dev.balsa.chaos.memory;
-
-import org.jspecify.annotations.NullMarked;

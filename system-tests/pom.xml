@@ -1,0 +1,49 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>dev.balsa</groupId>
+    <artifactId>balsa</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+
+  <artifactId>balsa-system-tests</artifactId>
+  <name>Balsa system-tests: tests of the product on real processes</name>
+
+  <properties>
+    <!-- Disables the C2 compiler, which would compete with the brokers for CPU. See ClassArchive for the property. -->
+    <balsa.test.args>-XX:TieredStopAtLevel=1 -Dbalsa.test.archive.dir=target/class-archive</balsa.test.args>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-chaos-tests</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-chaos-tests</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-bench</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>
