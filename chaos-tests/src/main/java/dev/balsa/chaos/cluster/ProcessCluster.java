@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -34,7 +36,6 @@ public final class ProcessCluster implements AutoCloseable {
     private static final int KAFKA_PORT_OFFSET = 300;
     private static final String DISTRIBUTION = "balsa.distribution";
     private static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable=";
-    private static final long COMMAND_TIMEOUT_SECONDS = 120;
 
     private final Path home;
     private volatile int brokers;
@@ -42,6 +43,8 @@ public final class ProcessCluster implements AutoCloseable {
     private final List<String> configs;
     private final Thread shutdownHook;
     private volatile boolean isSecure;
+    private volatile Supplier<List<String>> launcher = ProcessCluster::launcher;
+    private volatile Duration commandTimeout = Duration.ofMinutes(2);
 
     private ProcessCluster(Path home, int brokers, PortBlock ports, List<String> configs) {
         this.home = home;
@@ -73,6 +76,18 @@ public final class ProcessCluster implements AutoCloseable {
     /** Makes the first {@link #up} create the cluster with {@code --secure}. */
     public ProcessCluster secure() {
         isSecure = true;
+        return this;
+    }
+
+    /** Runs the brokers and commands of an unpacked distribution instead of those of {@link #launcher()}. */
+    public ProcessCluster from(Path distribution) {
+        launcher = () -> List.of(distribution.resolve("bin/balsa").toString());
+        return this;
+    }
+
+    /** Sets the time that a command may take. The default is two minutes. */
+    public ProcessCluster commandTimeout(Duration timeout) {
+        commandTimeout = timeout;
         return this;
     }
 
@@ -140,7 +155,7 @@ public final class ProcessCluster implements AutoCloseable {
     /** Starts a stopped broker as a child of this process, so that its exit code is available. */
     public Process start(int brokerId) throws IOException {
         Path home = brokerDirectory(brokerId);
-        List<String> command = launcher();
+        List<String> command = new ArrayList<>(launcher.get());
         command.addAll(List.of(
                 "server", "start", "--config", home.resolve("broker.properties").toString()));
         Process process = new ProcessBuilder(command)
@@ -193,7 +208,7 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** Runs a {@code balsa} command with this standard input. */
     public CommandResult balsa(InputStream input, String... arguments) throws IOException {
-        List<String> command = launcher();
+        List<String> command = new ArrayList<>(launcher.get());
         command.addAll(Arrays.asList(arguments));
         Path output = Files.createTempFile(home, "command", ".out");
         Path errors = Files.createTempFile(home, "command", ".err");
@@ -212,10 +227,10 @@ public final class ProcessCluster implements AutoCloseable {
                 // A command that rejects its input exits before reading all of it.
                 inputFailure = e;
             }
-            if (!process.waitFor(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+            if (!process.waitFor(commandTimeout.toSeconds(), TimeUnit.SECONDS)) {
                 process.destroyForcibly();
                 throw new IOException("balsa " + String.join(" ", arguments) + " did not exit within "
-                        + COMMAND_TIMEOUT_SECONDS + " s: " + Files.readString(errors));
+                        + commandTimeout.toSeconds() + " s: " + Files.readString(errors));
             }
             if (inputFailure != null && process.exitValue() == 0) {
                 throw new IOException(
