@@ -59,8 +59,8 @@ final class PartitionReader {
                 FETCH_BYTES,
                 false,
                 isolation);
-        FetchedRecords fetched = call.valueOf(
-                call.await(call.api().fetch().fetch(call.context(), request)).getFirst());
+        FetchedRecords fetched = call.valueOf(call.await(call.api().fetch().fetch(call.context(), request, null))
+                .getFirst());
         try {
             return new Position(
                     visit(fetched, offset, visitor),

@@ -4,7 +4,7 @@ package dev.balsa.broker.api;
 public interface ResponseStream {
     /** Whether another response can be sent without buffering. */
     boolean isReady();
-    /** Sets the handler to run whenever the stream becomes ready. First called while the stream is being opened. */
+    /** Sets the handler to run whenever the stream becomes ready. Called once, while the stream is being opened. */
     void onReady(Runnable handler);
     /** Reports whether the broker is waiting for the client to read. A stalled client may be evicted. */
     void setStalled(boolean stalled);

@@ -2,6 +2,7 @@ package dev.balsa.broker.api;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** The outcome for one partition of a request whose partitions succeed or fail independently. */
@@ -15,6 +16,10 @@ public sealed interface Result<T> {
             case Ok<T> ok -> ok.value();
             case Failed<T> failed -> throw failed.failure().toException();
         };
+    }
+
+    default CompletableFuture<T> toFuture() {
+        return Futures.attempt(() -> CompletableFuture.completedFuture(orThrow()));
     }
 
     /** Calls exactly one of the two consumers. */

@@ -5,13 +5,10 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.fetch.FetchedRecords;
-import dev.balsa.broker.api.fetch.RemotePartitions;
 import dev.balsa.broker.api.memory.FairExecutor;
-import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.fetch.Isolation;
-import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.FetchClient;
 import dev.balsa.broker.peer.protocol.CommonMessages;
@@ -35,7 +32,6 @@ import dev.balsa.proto.v1.SubscribeResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -77,7 +73,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 }
                 results.forEach(result -> result.match(FetchedRecords::release, _ -> {}));
             };
-            var fetched = request.getNoForward() ? api.fetch(call, fetch) : api.fetch(call, fetch, remote(call));
+            var fetched = api.fetch(call, fetch, request.getNoForward() ? null : remote(call)::fetch);
             Executor executor = responses.forConnectionOf(call.memory());
             var _ = fetched.thenAcceptAsync(send, executor).exceptionally(error -> {
                 call.fail(error);
@@ -120,7 +116,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     records.release();
                 }
             };
-            api.subscribe(call, subscribe, call, subscriber, remote(call));
+            api.subscribe(call, subscribe, call, subscriber, remote(call)::fetch, remote(call)::listOffsets);
         } catch (FailureException | RuntimeException e) {
             call.fail(e);
         }
@@ -134,7 +130,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             for (ListOffsetsPartition partition : request.getPartitionsList()) {
                 queries.add(query(partition, isolation(request.getIsolationLevel())));
             }
-            return api.listOffsets(call, queries, request.getNoForward() ? null : forwarding(call, request))
+            return api.listOffsets(call, queries, request.getNoForward() ? null : remote(call)::listOffsets)
                     .thenApply(results -> {
                         ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
                         for (int i = 0; i < results.size(); i++) {
@@ -148,38 +144,14 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         });
     }
 
-    private RemotePartitions remote(GrpcCall call) {
+    private FetchClient remote(GrpcCall call) {
         return new FetchClient(identity.clusterId(), channels.onBehalfOf(call));
-    }
-
-    private Forwarding<FetchApi.FoundOffset> forwarding(GrpcCall call, ListOffsetsRequest request) {
-        return (leaderId, indexes, timeoutNanos) -> {
-            ListOffsetsRequest.Builder forwarded =
-                    request.toBuilder().clearPartitions().setNoForward(true);
-            indexes.forEach(index -> forwarded.addPartitions(request.getPartitions(index)));
-            return channels.onBehalfOf(call)
-                    .call(leaderId, FetchServiceGrpc.getListOffsetsMethod(), forwarded.build(), timeoutNanos)
-                    .thenApply(response -> response.getOffsetsList().stream()
-                            .map(FetchService::result)
-                            .toList());
-        };
     }
 
     private static void setFound(ListedOffset.Builder message, FetchApi.FoundOffset found) {
         message.setOffset(found.offset());
         found.match()
                 .ifPresent(match -> message.setTimestampMs(match.timestampMs()).setLeaderEpoch(match.leaderEpoch()));
-    }
-
-    private static Result<FetchApi.FoundOffset> result(ListedOffset message) {
-        if (!message.hasOffset()) {
-            return GrpcErrors.toResult(message.getError());
-        }
-        Optional<TimestampMatch> match = message.hasTimestampMs()
-                ? Optional.of(
-                        new TimestampMatch(message.getOffset(), message.getTimestampMs(), message.getLeaderEpoch()))
-                : Optional.empty();
-        return new Result.Ok<>(new FetchApi.FoundOffset(message.getOffset(), match));
     }
 
     private static FetchApi.OffsetQuery query(ListOffsetsPartition query, Isolation isolation) throws FailureException {

@@ -18,7 +18,6 @@ import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +35,6 @@ final class GrpcCall implements RequestContext, ResponseStream {
     private final CallOrigin origin = CallOrigin.current();
     private final @Nullable Deadline deadline = Context.current().getDeadline();
     private volatile Runnable cancelHandler = () -> {};
-    private volatile @Nullable Runnable readyHandler;
 
     GrpcCall(StreamObserver<?> observer) {
         this.observer = (ServerCallStreamObserver<?>) observer;
@@ -118,13 +116,7 @@ final class GrpcCall implements RequestContext, ResponseStream {
 
     @Override
     public void onReady(Runnable handler) {
-        boolean isFirst = readyHandler == null;
-        readyHandler = handler;
-        // gRPC accepts a handler only while the call is being started.
-        if (isFirst) {
-            observer.setOnReadyHandler(
-                    () -> Objects.requireNonNull(readyHandler).run());
-        }
+        observer.setOnReadyHandler(handler);
     }
 
     @Override

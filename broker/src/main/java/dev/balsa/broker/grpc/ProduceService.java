@@ -4,6 +4,7 @@ import static dev.balsa.proto.v1.TimestampType.TIMESTAMP_TYPE_LOG_APPEND_TIME;
 import static dev.balsa.proto.v1.TimestampType.TIMESTAMP_TYPE_UNSPECIFIED;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProduceSession;
@@ -37,7 +38,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** Adapts {@link ProduceApi} to gRPC. Handlers run on network threads. */
 final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
@@ -65,36 +65,47 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
 
     @Override
     public void produce(ProduceRequest request, StreamObserver<ProduceResponse> observer) {
-        GrpcCall.serve(observer, call -> produce(call, request));
+        GrpcCall.serve(observer, call -> {
+            identity.checkCluster(request.getClusterId());
+            return produce(call, request).thenApply(results -> {
+                ProduceResponse.Builder response = ProduceResponse.newBuilder();
+                for (int i = 0; i < results.size(); i++) {
+                    response.addResults(message(request.getWrites(i).getTarget(), results.get(i)));
+                }
+                return response.build();
+            });
+        });
     }
 
-    CompletableFuture<ProduceResponse> produce(GrpcCall call, ProduceRequest request) throws FailureException {
-        identity.checkCluster(request.getClusterId());
-        ProduceApi.Request produce = request(
-                request.getWritesList(),
-                request.getAcks(),
-                request.getTimeoutMs(),
-                call.sizeBytes(request),
-                request.getTransactionalId());
-        return api.produce(call, produce, request.getNoForward() ? null : forwarding(call, request))
-                .thenApply(results -> {
-                    ProduceResponse.Builder response = ProduceResponse.newBuilder();
-                    for (int i = 0; i < results.size(); i++) {
-                        response.addResults(message(request.getWrites(i).getTarget(), results.get(i)));
-                    }
-                    return response.build();
-                });
+    /** Returns one result per write, in order. */
+    CompletableFuture<List<Result<ProduceOutcome.Appended>>> produce(GrpcCall call, ProduceRequest request) {
+        List<PartitionWrite> writes = request.getWritesList();
+        String transactionalId = request.getTransactionalId();
+        return Futures.attempt(() -> {
+            ProduceApi.Request produce = request(
+                    writes, request.getAcks(), request.getTimeoutMs(), call.sizeBytes(request), transactionalId, false);
+            return api.produce(
+                    call,
+                    produce,
+                    request.getNoForward() ? null : forwarding(call, writes, request.getAcks(), transactionalId));
+        });
     }
 
-    private Forwarding<ProduceOutcome.Appended> forwarding(GrpcCall call, ProduceRequest request) {
+    private Forwarding<List<Integer>, ProduceOutcome.Appended> forwarding(
+            GrpcCall call, List<PartitionWrite> writes, AckLevel acks, String transactionalId) {
         return (leaderId, indexes, timeoutNanos) -> {
             // The leader gets a shorter timeout, so that its response arrives before this call expires.
             int timeoutMs = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(timeoutNanos - timeoutNanos / 10));
-            ProduceRequest.Builder forwarded =
-                    request.toBuilder().clearWrites().setNoForward(true).setTimeoutMs(timeoutMs);
-            indexes.forEach(index -> forwarded.addWrites(request.getWrites(index)));
+            ProduceRequest forwarded = ProduceRequest.newBuilder()
+                    .addAllWrites(indexes.stream().map(writes::get).toList())
+                    .setAcks(acks)
+                    .setTimeoutMs(timeoutMs)
+                    .setNoForward(true)
+                    .setClusterId(identity.clusterId())
+                    .setTransactionalId(transactionalId)
+                    .build();
             return channels.onBehalfOf(call)
-                    .call(leaderId, ProduceServiceGrpc.getProduceMethod(), forwarded.build(), timeoutNanos)
+                    .call(leaderId, ProduceServiceGrpc.getProduceMethod(), forwarded, timeoutNanos)
                     .thenApply(response -> response.getResultsList().stream()
                             .map(ProduceService::result)
                             .toList());
@@ -106,21 +117,16 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
         var responses = (ServerCallStreamObserver<ProduceStreamResponse>) observer;
         responses.disableAutoRequest();
         GrpcCall call = new GrpcCall(observer);
-        return new StreamRequests(call, responses, api.openSession(call, call, new StreamResponses(responses)));
+        return new StreamRequests(call, api.openSession(call, call, new StreamResponses(responses)));
     }
 
     private final class StreamRequests implements StreamObserver<ProduceStreamRequest> {
         private final GrpcCall call;
-        private final ServerCallStreamObserver<ProduceStreamResponse> responses;
         private final ProduceSession session;
-        /** Takes over from the session if the first request asks for forwarding. */
-        private @Nullable ForwardedProduceStream forwarded;
+        private boolean isStarted;
+        private boolean forwards;
 
-        private boolean clusterChecked;
-
-        StreamRequests(
-                GrpcCall call, ServerCallStreamObserver<ProduceStreamResponse> responses, ProduceSession session) {
-            this.responses = responses;
+        StreamRequests(GrpcCall call, ProduceSession session) {
             this.call = call;
             this.session = session;
         }
@@ -128,25 +134,18 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
         @Override
         public void onNext(ProduceStreamRequest request) {
             try {
-                if (!clusterChecked) {
+                if (!isStarted) {
                     identity.checkCluster(request.getClusterId());
-                    clusterChecked = true;
-                    if (request.getForward()) {
-                        forwarded = new ForwardedProduceStream(call, responses, api, unary -> produce(call, unary));
-                    }
+                    isStarted = true;
+                    forwards = request.getForward();
                 }
-                if (forwarded != null) {
-                    forwarded.onNext(request);
-                    return;
-                }
+                List<PartitionWrite> writes = request.getWritesList();
+                AckLevel acks = request.getAcks();
+                String transactionalId = request.getTransactionalId();
                 session.submit(
                         request.getCorrelationId(),
-                        request(
-                                request.getWritesList(),
-                                request.getAcks(),
-                                request.getTimeoutMs(),
-                                call.sizeBytes(request),
-                                request.getTransactionalId()));
+                        request(writes, acks, request.getTimeoutMs(), call.sizeBytes(request), transactionalId, true),
+                        forwards ? forwarding(call, writes, acks, transactionalId) : null);
             } catch (FailureException | RuntimeException e) {
                 session.abort(e);
             }
@@ -154,19 +153,12 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
 
         @Override
         public void onError(Throwable thrown) {
-            if (forwarded != null) {
-                forwarded.onError(thrown);
-            }
             session.cancel();
         }
 
         @Override
         public void onCompleted() {
-            if (forwarded != null) {
-                forwarded.onCompleted();
-            } else {
-                session.halfClose();
-            }
+            session.halfClose();
         }
     }
 
@@ -190,8 +182,14 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
         }
     }
 
+    /** @param mayResume false for a unary request, which cannot acknowledge the failure of one of its own writes */
     private ProduceApi.Request request(
-            List<PartitionWrite> messages, AckLevel level, int timeoutMs, long sizeBytes, String transactionalId)
+            List<PartitionWrite> messages,
+            AckLevel level,
+            int timeoutMs,
+            long sizeBytes,
+            String transactionalId,
+            boolean mayResume)
             throws FailureException {
         if (level == AckLevel.UNRECOGNIZED) {
             throw Failure.of(ErrorReason.INVALID_REQUEST, "unknown acknowledgement level; use NONE, LEADER or QUORUM")
@@ -204,7 +202,7 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                     CommonMessages.partition(write.getTarget()),
                     maxBatchBytes -> encoder.batch(write, isTransactional, maxBatchBytes),
                     write.getLeaderEpoch(),
-                    write.getResume()));
+                    mayResume && write.getResume()));
         }
         return new ProduceApi.Request(
                 writes, acks(level), timeoutMs, sizeBytes, isTransactional ? transactionalId : null);

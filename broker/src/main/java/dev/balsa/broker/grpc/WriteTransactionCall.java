@@ -2,6 +2,7 @@ package dev.balsa.broker.grpc;
 
 import com.google.protobuf.MessageLite;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.transaction.TransactionWrite;
 import dev.balsa.broker.coordinator.transaction.TransactionReply;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
@@ -10,17 +11,16 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionIdentity;
+import dev.balsa.broker.partition.produce.ProduceOutcome;
 import dev.balsa.broker.peer.protocol.CommonMessages;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.peer.protocol.TransactionMessages;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.CommittedWrite;
 import dev.balsa.proto.v1.PartitionWrite;
-import dev.balsa.proto.v1.PartitionWriteResult;
 import dev.balsa.proto.v1.ProduceRequest;
-import dev.balsa.proto.v1.ProduceResponse;
 import dev.balsa.proto.v1.ProducerSequence;
+import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TransactionOffsets;
 import dev.balsa.proto.v1.WriteTransactionRequest;
 import dev.balsa.proto.v1.WriteTransactionResponse;
@@ -30,10 +30,10 @@ import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Turns one {@code WriteTransaction} request into the produce and offset commit requests of its transaction. */
@@ -94,7 +94,7 @@ final class WriteTransactionCall implements TransactionWrite.Content {
     }
 
     @Override
-    public CompletableFuture<List<Long>> produce(TransactionIdentity transaction) throws FailureException {
+    public CompletableFuture<List<Long>> produce(TransactionIdentity transaction) {
         if (request.getWritesCount() == 0) {
             return CompletableFuture.completedFuture(List.of());
         }
@@ -107,22 +107,25 @@ final class WriteTransactionCall implements TransactionWrite.Content {
                 .setTimeoutMs(timeoutMs());
         request.getWritesList()
                 .forEach(write -> writes.addWrites(write.toBuilder().setProducer(producer)));
-        return produce.produce(call, writes.build()).thenCompose(WriteTransactionCall::baseOffsets);
+        return produce.produce(call, writes.build()).thenCompose(this::baseOffsets);
     }
 
     /** Fails with the error that a retry cannot cure, if there is one. */
-    private static CompletableFuture<List<Long>> baseOffsets(ProduceResponse response) {
-        Optional<Failure> failure = response.getResultsList().stream()
-                .filter(PartitionWriteResult::hasError)
-                .map(result -> GrpcErrors.toFailure(result.getError())
-                        .with("topic", result.getTarget().getTopic())
-                        .with("partition", Integer.toString(result.getTarget().getPartition())))
-                .min(Comparator.comparing(error -> error.reason().isRetriable()));
-        return failure.isPresent()
-                ? Futures.failed(failure.get())
-                : CompletableFuture.completedFuture(response.getResultsList().stream()
-                        .map(result -> result.getAppended().getBaseOffset())
-                        .toList());
+    private CompletableFuture<List<Long>> baseOffsets(List<Result<ProduceOutcome.Appended>> results) {
+        List<Long> baseOffsets = new ArrayList<>();
+        List<Failure> failures = new ArrayList<>();
+        for (int i = 0; i < results.size(); i++) {
+            TopicPartition target = request.getWrites(i).getTarget();
+            results.get(i)
+                    .match(
+                            appended -> baseOffsets.add(appended.baseOffset()),
+                            failure -> failures.add(failure.with("topic", target.getTopic())
+                                    .with("partition", Integer.toString(target.getPartition()))));
+        }
+        return failures.isEmpty()
+                ? CompletableFuture.completedFuture(baseOffsets)
+                : Futures.failed(Collections.min(
+                        failures, Comparator.comparing(error -> error.reason().isRetriable())));
     }
 
     @Override

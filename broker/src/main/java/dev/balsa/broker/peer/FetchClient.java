@@ -4,10 +4,9 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.fetch.FetchedRecords;
-import dev.balsa.broker.api.fetch.RemotePartitions;
-import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
+import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.common.net.ByteStrings;
@@ -25,14 +24,14 @@ import dev.balsa.proto.v1.RecordFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Reads from other brokers on behalf of clients. Batches travel as they are stored; the broker that the client called
  * decodes them.
  */
-public record FetchClient(String clusterId, BrokerChannels channels) implements RemotePartitions {
-    @Override
+public record FetchClient(String clusterId, BrokerChannels channels) {
     public CompletableFuture<List<Result<FetchedRecords>>> fetch(
             int leaderId, FetchApi.Request request, long timeoutNanos) {
         FetchRequest.Builder message = FetchRequest.newBuilder()
@@ -96,35 +95,40 @@ public record FetchClient(String clusterId, BrokerChannels channels) implements 
                 : IsolationLevel.ISOLATION_LEVEL_UNSPECIFIED;
     }
 
-    @Override
-    public CompletableFuture<Long> logStartOffset(int leaderId, PartitionId partition, long timeoutNanos) {
-        return offset(leaderId, query(partition).setEarliest(true), Isolation.READ_UNCOMMITTED, timeoutNanos);
-    }
-
-    @Override
-    public CompletableFuture<Long> endOffset(
-            int leaderId, PartitionId partition, Isolation isolation, long timeoutNanos) {
-        return offset(leaderId, query(partition).setLatest(true), isolation, timeoutNanos);
-    }
-
-    private static ListOffsetsPartition.Builder query(PartitionId partition) {
-        return ListOffsetsPartition.newBuilder().setTarget(CommonMessages.target(partition));
-    }
-
-    private CompletableFuture<Long> offset(
-            int leaderId, ListOffsetsPartition.Builder query, Isolation isolation, long timeoutNanos) {
-        ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
-                .addPartitions(query)
-                .setIsolationLevel(level(isolation))
+    /** @param queries all with the same isolation */
+    public CompletableFuture<List<Result<FetchApi.FoundOffset>>> listOffsets(
+            int leaderId, List<FetchApi.OffsetQuery> queries, long timeoutNanos) {
+        ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder()
+                .setIsolationLevel(level(queries.getFirst().isolation()))
                 .setNoForward(true)
-                .setClusterId(clusterId)
-                .build();
-        return channels.call(leaderId, FetchServiceGrpc.getListOffsetsMethod(), request, timeoutNanos)
-                .thenCompose(response -> {
-                    ListedOffset listed = response.getOffsets(0);
-                    return listed.hasOffset()
-                            ? CompletableFuture.completedFuture(listed.getOffset())
-                            : Futures.failed(GrpcErrors.toFailure(listed.getError()));
-                });
+                .setClusterId(clusterId);
+        queries.forEach(query -> request.addPartitions(message(query)));
+        return channels.call(leaderId, FetchServiceGrpc.getListOffsetsMethod(), request.build(), timeoutNanos)
+                .thenApply(response -> response.getOffsetsList().stream()
+                        .map(FetchClient::result)
+                        .toList());
+    }
+
+    private static ListOffsetsPartition.Builder message(FetchApi.OffsetQuery query) {
+        ListOffsetsPartition.Builder message = ListOffsetsPartition.newBuilder()
+                .setTarget(CommonMessages.target(query.partition()))
+                .setTopicId(Objects.toString(query.topicId(), ""));
+        return switch (query.kind()) {
+            case EARLIEST -> message.setEarliest(true);
+            case LATEST -> message.setLatest(true);
+            case TIMESTAMP -> message.setTimestampMs(query.timestampMs());
+            case UNSPECIFIED -> message;
+        };
+    }
+
+    private static Result<FetchApi.FoundOffset> result(ListedOffset message) {
+        if (!message.hasOffset()) {
+            return GrpcErrors.toResult(message.getError());
+        }
+        Optional<TimestampMatch> match = message.hasTimestampMs()
+                ? Optional.of(
+                        new TimestampMatch(message.getOffset(), message.getTimestampMs(), message.getLeaderEpoch()))
+                : Optional.empty();
+        return new Result.Ok<>(new FetchApi.FoundOffset(message.getOffset(), match));
     }
 }

@@ -41,7 +41,7 @@ class FrontEndTest implements LeaderLookup {
     private final ClientMemory budgets = ClientMemory.withDefaults();
     private final TestContext context = new TestContext(budgets);
     private final PartitionRouter router = new PartitionRouter(1, this, world.replicas, RequestObserver.NONE);
-    private final ProducerIds ids = (onId, _) -> onId.accept(1);
+    private final ProducerIds ids = () -> CompletableFuture.completedFuture(1L);
     private final ProduceApi produce = new ProduceApi(
             router,
             ids,
@@ -77,14 +77,14 @@ class FrontEndTest implements LeaderLookup {
     }
 
     @Test
-    void cancellingALongPollCancelsItsFuture() throws FailureException {
+    void cancellingALongPollCancelsItsFuture() {
         var fetched = longPoll();
         context.cancel();
         assertTrue(fetched.isCancelled());
     }
 
     @Test
-    void remotePartitionNamesItsLeaderWithoutForwarding() throws FailureException {
+    void remotePartitionNamesItsLeaderWithoutForwarding() {
         Failure failure = failure(
                 produce.produce(context, request(REMOTE), null).resultNow().getFirst());
         assertEquals(ErrorReason.NOT_LEADER, failure.reason());
@@ -92,13 +92,13 @@ class FrontEndTest implements LeaderLookup {
     }
 
     @Test
-    void incompleteForwardedResponseLeavesTheOutcomeUnknown() throws FailureException {
+    void incompleteForwardedResponseLeavesTheOutcomeUnknown() {
         var produced =
                 produce.produce(context, request(REMOTE), (_, _, _) -> CompletableFuture.completedFuture(List.of()));
         assertFalse(failure(produced.resultNow().getFirst()).definitelyNotWritten());
     }
 
-    private CompletableFuture<List<Result<FetchedRecords>>> longPoll() throws FailureException {
+    private CompletableFuture<List<Result<FetchedRecords>>> longPoll() {
         var fetched = fetch.fetch(
                 context,
                 new FetchApi.Request(
@@ -107,7 +107,8 @@ class FrontEndTest implements LeaderLookup {
                         1,
                         0,
                         false,
-                        Isolation.READ_UNCOMMITTED));
+                        Isolation.READ_UNCOMMITTED),
+                null);
         world.group.run();
         return fetched;
     }

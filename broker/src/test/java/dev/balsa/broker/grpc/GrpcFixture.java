@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -69,7 +70,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
         this.connections = new ClientConnections(world.clock, memory, ClientMemory.DEFAULT_BYTES);
         this.budget = memory.produce();
         BrokerIdentity identity = new BrokerIdentity(CLUSTER, 1);
-        ProducerIds ids = (onId, failed) -> onId.accept(nextProducerId++);
+        ProducerIds ids = () -> CompletableFuture.completedFuture(nextProducerId++);
         PartitionRouter router = new PartitionRouter(1, this, world.replicas, RequestObserver.NONE);
         ProduceApi produceApi = new ProduceApi(
                 router,

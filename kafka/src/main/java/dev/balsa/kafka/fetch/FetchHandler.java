@@ -131,7 +131,7 @@ public final class FetchHandler {
                 Math.clamp(body.maxBytes(), 1, MAX_BYTES),
                 false,
                 isolation);
-        return Futures.attempt(() -> request.api().fetch().fetch(request, fetch));
+        return request.api().fetch().fetch(request, fetch, null);
     }
 
     private void describe(@Nullable List<Result<FetchedRecords>> fetched, @Nullable Throwable thrown) {

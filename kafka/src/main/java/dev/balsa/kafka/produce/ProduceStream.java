@@ -81,7 +81,7 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
             Pending next = queued.remove();
             try {
                 if (ClientSoftware.of(connection).recoversFromUnknownProducer()) {
-                    session.submit(next.id, next.request);
+                    session.submit(next.id, next.request, null);
                 } else {
                     submitAcceptingUnknownProducers(next);
                 }
@@ -115,7 +115,8 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
         session.submit(
                 next.id,
                 new ProduceApi.Request(
-                        writes, request.acks(), request.timeoutMs(), request.sizeBytes(), request.transactionalId()));
+                        writes, request.acks(), request.timeoutMs(), request.sizeBytes(), request.transactionalId()),
+                null);
         // Only now, since the session limits the number of partitions.
         starting.addAll(started);
     }

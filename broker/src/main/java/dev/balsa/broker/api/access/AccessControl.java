@@ -177,6 +177,16 @@ public final class AccessControl implements MetadataListener {
         return credential.matches(password) ? credential.principal(userName) : null;
     }
 
+    /** Authorizes and starts one request. */
+    public interface Handler<T> {
+        CompletableFuture<T> handle(Access access) throws FailureException;
+    }
+
+    /** Runs the handler with the rights of {@link #of}. Whatever either of them throws fails the future. */
+    public <T> CompletableFuture<T> serve(RequestContext context, Handler<T> handler) {
+        return Futures.attempt(() -> handler.handle(of(context)));
+    }
+
     /** Starts an operation if it is allowed, and otherwise returns a failed future. */
     public <T> CompletableFuture<T> ifAllowed(
             RequestContext context, AclOperation operation, Resource resource, Futures.Start<T> start) {

@@ -41,9 +41,11 @@ final class AuthorizedFetch {
     }
 
     static CompletableFuture<List<Result<FetchedRecords>>> start(
-            AccessControl control, RequestContext context, FetchApi.Request request, Reader reader)
-            throws FailureException {
-        Access access = control.of(context);
+            AccessControl control, RequestContext context, FetchApi.Request request, Reader reader) {
+        return control.serve(context, access -> new AuthorizedFetch(control, context, request, reader).start(access));
+    }
+
+    private CompletableFuture<List<Result<FetchedRecords>>> start(Access access) {
         if (!access.isRevocable()) {
             return reader.read(context, request);
         }
@@ -51,7 +53,7 @@ final class AuthorizedFetch {
                 Denials.of(request.partitions(), partition -> access.denial(AclOperation.READ, topicOf(partition)));
         List<FetchApi.Partition> allowed = Denials.allowed(request.partitions(), denials);
         if (allowed.size() == denials.size()) {
-            return new AuthorizedFetch(control, context, request, reader).readWatched(access);
+            return readWatched(access);
         }
         CompletableFuture<List<Result<FetchedRecords>>> rest = allowed.isEmpty()
                 ? CompletableFuture.completedFuture(List.of())
@@ -64,7 +66,7 @@ final class AuthorizedFetch {
         context.onCancel(() -> results.cancel(false));
         AccessWatch watch = control.watch(access, this::requireAll, _ -> {
             attempt.cancel(false);
-            var _ = Futures.attempt(() -> start(control, context, request.withoutWait(request.partitions()), reader))
+            var _ = start(control, context, request.withoutWait(request.partitions()), reader)
                     .whenComplete(this::complete);
         });
         var _ = Futures.attempt(() -> reader.read(new PartialRequest(context, attempt), request))

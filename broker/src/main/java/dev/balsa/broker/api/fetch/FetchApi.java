@@ -1,6 +1,7 @@
 package dev.balsa.broker.api.fetch;
 
 import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
@@ -14,7 +15,6 @@ import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.fetch.Isolation;
@@ -194,24 +194,22 @@ public final class FetchApi {
     }
 
     /**
-     * Fetches from the partitions that this broker leads, long polling if they hold too little. Cancelling the
-     * request cancels the future.
+     * Fetches from partitions, long polling if they hold too little. Cancelling the request cancels the future. Fails
+     * with {@code INVALID_REQUEST} for an invalid request.
      *
+     * @param forwarding reads the partitions of other leaders; if null, they fail with {@code NOT_LEADER}
      * @return one result per partition, in order; the caller must release all {@link FetchedRecords}
-     * @throws FailureException {@code INVALID_REQUEST}
      */
-    public CompletableFuture<List<Result<FetchedRecords>>> fetch(RequestContext context, Request request)
-            throws FailureException {
-        request.validate();
-        return AuthorizedFetch.start(accessControl, context, request, this::readLocally);
-    }
-
-    /** Like {@link #fetch(RequestContext, Request)}, but also reads the partitions that other brokers lead. */
     public CompletableFuture<List<Result<FetchedRecords>>> fetch(
-            RequestContext context, Request request, RemotePartitions remote) throws FailureException {
-        request.validate();
-        return AuthorizedFetch.start(
-                accessControl, context, request, (attempt, allowed) -> read(attempt, allowed, remote));
+            RequestContext context, Request request, @Nullable Forwarding<Request, FetchedRecords> forwarding) {
+        return Futures.attempt(() -> {
+            request.validate();
+            return AuthorizedFetch.start(
+                    accessControl,
+                    context,
+                    request,
+                    forwarding == null ? this::readLocally : (attempt, allowed) -> read(attempt, allowed, forwarding));
+        });
     }
 
     private CompletableFuture<List<Result<FetchedRecords>>> readLocally(RequestContext context, Request request) {
@@ -223,7 +221,7 @@ public final class FetchApi {
     }
 
     private CompletableFuture<List<Result<FetchedRecords>>> read(
-            RequestContext context, Request request, RemotePartitions remote) {
+            RequestContext context, Request request, Forwarding<Request, FetchedRecords> remote) {
         Map<Integer, List<Integer>> indexesByLeader = new TreeMap<>();
         for (int i = 0; i < request.partitions().size(); i++) {
             int leaderId = remoteLeader(request.partitions().get(i).id()).orElse(ForwardedFetch.LOCAL);
@@ -235,15 +233,16 @@ public final class FetchApi {
     }
 
     private OptionalInt remoteLeader(PartitionId partition) {
-        return router.route(partition) instanceof PartitionRouter.Target.Remote(LeaderAddress leader)
-                ? OptionalInt.of(leader.leaderId())
+        return router.route(partition) instanceof PartitionRouter.Target.Remote remote
+                ? OptionalInt.of(remote.leader().leaderId())
                 : OptionalInt.empty();
     }
 
     /**
      * Streams one partition to the subscriber as records commit, until leadership is lost.
      *
-     * @param remote reads the partition if another broker leads it
+     * @param fetches reads the partition if another broker leads it
+     * @param offsets looks up its first and last offset there
      * @throws FailureException if the partition has no leader or this broker has too many subscriptions
      */
     public void subscribe(
@@ -251,7 +250,8 @@ public final class FetchApi {
             Subscribe request,
             ResponseStream stream,
             Subscriber subscriber,
-            RemotePartitions remote)
+            Forwarding<Request, FetchedRecords> fetches,
+            Forwarding<List<OffsetQuery>, FoundOffset> offsets)
             throws FailureException {
         Access access = accessControl.of(context);
         AccessWatch.Check mayRead = current -> current.require(
@@ -260,8 +260,8 @@ public final class FetchApi {
         Executor executor = responses.forConnectionOf(context.memory());
         OptionalInt leader = remoteLeader(request.partition());
         if (leader.isPresent()) {
-            new ForwardedSubscription(this, router, remote, executor, context, request, stream, subscriber)
-                    .start(leader.getAsInt());
+            new ForwardedSubscription(this, router, fetches, executor, context, request, stream, subscriber)
+                    .start(leader.getAsInt(), offsets);
             return;
         }
         PartitionReplica replica;
@@ -300,18 +300,29 @@ public final class FetchApi {
      * @return one offset per query, in order
      */
     public CompletableFuture<List<Result<FoundOffset>>> listOffsets(
-            RequestContext context, List<OffsetQuery> queries, @Nullable Forwarding<FoundOffset> forwarding)
-            throws FailureException {
-        Access access = accessControl.of(context);
-        Failures.checkRange("the number of partitions", queries.size(), 1, 2 * MAX_PARTITIONS);
+            RequestContext context,
+            List<OffsetQuery> queries,
+            @Nullable Forwarding<List<OffsetQuery>, FoundOffset> forwarding) {
+        return accessControl.serve(context, access -> {
+            Failures.checkRange("the number of partitions", queries.size(), 1, 2 * MAX_PARTITIONS);
+            return listOffsets(access, queries, forwarding);
+        });
+    }
+
+    private CompletableFuture<List<Result<FoundOffset>>> listOffsets(
+            Access access, List<OffsetQuery> queries, @Nullable Forwarding<List<OffsetQuery>, FoundOffset> forwarding) {
+        RequestContext context = access.context();
         long timeoutNanos = context.timeoutNanos();
         long deadlineNanos = clock.nanos() + timeoutNanos;
         BooleanSupplier isAbandoned = () -> context.isCancelled() || clock.nanos() - deadlineNanos >= 0;
         Object connection = context.memory().shares();
         CompletableFuture<List<Result<FoundOffset>>> results = router.fanOut(
                 queries,
-                OffsetQuery::partition,
-                topic -> access.denial(AclOperation.DESCRIBE, Resource.topic(topic)),
+                query -> router.route(
+                        query.partition(),
+                        access.denial(
+                                AclOperation.DESCRIBE,
+                                Resource.topic(query.partition().topic()))),
                 forwarding,
                 timeoutNanos,
                 (query, replica, onValue, onFailure) -> {

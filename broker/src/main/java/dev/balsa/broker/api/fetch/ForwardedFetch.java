@@ -4,6 +4,7 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -59,7 +60,7 @@ final class ForwardedFetch {
     }
 
     private final PartitionRouter router;
-    private final RemotePartitions remote;
+    private final Forwarding<FetchApi.Request, FetchedRecords> remote;
     private final MonotonicClock clock;
     private final Quotas.Meter meter;
     private final RequestContext context;
@@ -73,7 +74,7 @@ final class ForwardedFetch {
     /** @param indexesByLeader the positions of the partitions in the request, by broker id or {@link #LOCAL} */
     ForwardedFetch(
             PartitionRouter router,
-            RemotePartitions remote,
+            Forwarding<FetchApi.Request, FetchedRecords> remote,
             MonotonicClock clock,
             Quotas.Meter meter,
             RequestContext context,
@@ -187,7 +188,7 @@ final class ForwardedFetch {
         } else {
             long leftNanos = deadlineNanos - clock.nanos();
             long timeoutNanos = Math.min(leftNanos, TimeUnit.MILLISECONDS.toNanos(maxWaitMs) + READ_TIMEOUT_NANOS);
-            call = Futures.cancelling(response, remote.fetch(leader.id(), part, timeoutNanos));
+            call = Futures.cancelling(response, remote.forward(leader.id(), part, timeoutNanos));
         }
         var _ = call.whenComplete((fetched, thrown) -> {
             if (fetched != null) {

@@ -4,6 +4,7 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 
 /**
  * Streams a partition that another broker leads, as a series of fetches. Relaying the leader's stream instead would
@@ -27,7 +29,7 @@ final class ForwardedSubscription {
     private final FetchApi api;
     private final PartitionRouter router;
     private final Optional<RaftGroupId> group;
-    private final RemotePartitions remote;
+    private final Forwarding<FetchApi.Request, FetchedRecords> remote;
     private final Executor executor;
     private final RequestContext context;
     private final FetchApi.Subscribe request;
@@ -40,7 +42,7 @@ final class ForwardedSubscription {
     ForwardedSubscription(
             FetchApi api,
             PartitionRouter router,
-            RemotePartitions remote,
+            Forwarding<FetchApi.Request, FetchedRecords> remote,
             Executor executor,
             RequestContext context,
             FetchApi.Subscribe request,
@@ -57,16 +59,21 @@ final class ForwardedSubscription {
         this.subscriber = subscriber;
     }
 
-    void start(int leaderId) {
+    void start(int leaderId, Forwarding<List<FetchApi.OffsetQuery>, FetchApi.FoundOffset> offsets) {
         stream.onReady(this::onClientReady);
-        long timeoutNanos = context.timeoutNanos();
+        Function<FetchApi.OffsetKind, CompletableFuture<Long>> lookUp = kind -> {
+            var query = new FetchApi.OffsetQuery(request.partition(), kind, 0, null, request.isolation());
+            return offsets.forward(leaderId, List.of(query), context.timeoutNanos())
+                    .thenCompose(found -> found.getFirst().toFuture())
+                    .thenApply(FetchApi.FoundOffset::offset);
+        };
         boolean hasOffset = request.offset().isPresent();
         CompletableFuture<Long> end = request.untilEnd() || request.fromLatest()
-                ? remote.endOffset(leaderId, request.partition(), request.isolation(), timeoutNanos)
+                ? lookUp.apply(FetchApi.OffsetKind.LATEST)
                 : CompletableFuture.completedFuture(Long.MAX_VALUE);
         CompletableFuture<Long> first = hasOffset
                 ? CompletableFuture.completedFuture(request.offset().getAsLong())
-                : request.fromLatest() ? end : remote.logStartOffset(leaderId, request.partition(), timeoutNanos);
+                : request.fromLatest() ? end : lookUp.apply(FetchApi.OffsetKind.EARLIEST);
         orFail(first.thenAcceptBoth(end, (firstOffset, latestOffset) -> {
             offset = firstOffset;
             endOffset = request.untilEnd() ? latestOffset : Long.MAX_VALUE;
@@ -83,15 +90,8 @@ final class ForwardedSubscription {
         List<FetchApi.Partition> partition =
                 List.of(new FetchApi.Partition(request.partition(), offset, 0, 0, request.topicId()));
         int maxWaitMs = offset >= endOffset ? 0 : MAX_WAIT_MS;
-        try {
-            orFail(api.fetch(
-                            context,
-                            new FetchApi.Request(partition, maxWaitMs, 1, READ_BYTES, false, request.isolation()),
-                            remote)
-                    .thenAcceptAsync(results -> onFetched(results.getFirst()), executor));
-        } catch (FailureException e) {
-            fail(e);
-        }
+        var read = new FetchApi.Request(partition, maxWaitMs, 1, READ_BYTES, false, request.isolation());
+        orFail(api.fetch(context, read, remote).thenAcceptAsync(results -> onFetched(results.getFirst()), executor));
     }
 
     private void onFetched(Result<FetchedRecords> result) {

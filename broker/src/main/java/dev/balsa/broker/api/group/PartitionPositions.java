@@ -60,17 +60,17 @@ public final class PartitionPositions {
     /** Returns one result per query, in order, asking other brokers where necessary. */
     public CompletableFuture<List<Result<Position>>> find(List<Query> queries, long deadlineNanos) {
         // Peers get a shorter timeout, so that a slow one fails only its own partitions.
-        Forwarding<Position> forwarding = (leaderId, indexes, nanos) ->
-                peers.positions(leaderId, indexes.stream().map(queries::get).toList(), nanos - nanos / 10);
+        Forwarding<List<Query>, Position> forwarding =
+                (leaderId, part, nanos) -> peers.positions(leaderId, part, nanos - nanos / 10);
         return fanOut(queries, forwarding, Math.max(TimeUnit.MILLISECONDS.toNanos(1), deadlineNanos - clock.nanos()));
     }
 
     private CompletableFuture<List<Result<Position>>> fanOut(
-            List<Query> queries, @Nullable Forwarding<Position> forwarding, long timeoutNanos) {
+            List<Query> queries, @Nullable Forwarding<List<Query>, Position> forwarding, long timeoutNanos) {
         long deadlineNanos = clock.nanos() + timeoutNanos;
         return router.fanOut(
                 queries,
-                Query::partition,
+                query -> router.route(query.partition()),
                 forwarding,
                 timeoutNanos,
                 (query, replica, onValue, onFailure) -> replica.awaitBarrier(

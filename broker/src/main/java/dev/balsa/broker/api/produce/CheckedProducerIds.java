@@ -1,9 +1,7 @@
 package dev.balsa.broker.api.produce;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.MetadataImage;
-import java.util.function.Consumer;
-import java.util.function.LongConsumer;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Issues producer ids that carry a checksum, so that any broker recognizes them without asking the controller, however
@@ -30,8 +28,8 @@ public final class CheckedProducerIds implements ProducerIds {
     }
 
     @Override
-    public void next(LongConsumer onId, Consumer<Failure> onFailure) {
-        serials.next(serial -> onId.accept(id(serial)), onFailure);
+    public CompletableFuture<Long> next() {
+        return serials.next().thenApply(this::id);
     }
 
     @Override

@@ -1,34 +1,32 @@
 package dev.balsa.broker.api.produce;
 
 import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.Quotas;
-import dev.balsa.broker.api.memory.ByteBudget;
-import dev.balsa.broker.api.routing.PartitionRouter;
+import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.broker.partition.PartitionReplica;
-import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
 import dev.balsa.common.concurrent.SerialExecutor;
-import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A pipelined stream of produce requests. Results are sent in write order per partition. After a write fails,
- * later writes to its partition are rejected until the client resumes it. Writes are never forwarded.
+ * later writes to its partition are rejected until the client resumes it.
  *
  * <p>The session applies backpressure: it asks for the next request only while its in-flight bytes are below a
  * limit, the client reads its responses and its principal is within its quota. Unread responses retain no batches.
@@ -39,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class ProduceSession {
     private static final Logger LOG = LoggerFactory.getLogger(ProduceSession.class);
     private static final long MAX_IN_FLIGHT_BYTES = 4 << 20;
-    private static final int MAX_WRITES = 4_096;
+    private static final int MAX_UNSENT_RESULTS = 4_096;
     private static final int MAX_PARTITIONS = 10_000;
     /** Estimated size of the state per partition, excluding the topic name. */
     private static final long PARTITION_BYTES = 512;
@@ -62,16 +60,12 @@ public final class ProduceSession {
     private static final class InFlight {
         private final long correlationId;
         private final long sizeBytes;
-        private final Acks acks;
-        private final long deadlineNanos;
         private final boolean charged;
         private int pendingWrites;
 
-        InFlight(long correlationId, ProduceApi.Request request, long deadlineNanos, boolean charged) {
+        InFlight(long correlationId, ProduceApi.Request request, boolean charged) {
             this.correlationId = correlationId;
             this.sizeBytes = request.sizeBytes();
-            this.acks = request.acks();
-            this.deadlineNanos = deadlineNanos;
             this.charged = charged;
             this.pendingWrites = request.writes().size();
         }
@@ -79,11 +73,7 @@ public final class ProduceSession {
 
     private record Response(InFlight request, WriteResult result) {}
 
-    private final PartitionRouter router;
-    private final WriteValidation validation;
-    private final TaskSequence sequence;
-    private final ByteBudget budget;
-    private final MonotonicClock clock;
+    private final WritePath path;
     private final AccessControl accessControl;
     private final Quotas.Meter meter;
 
@@ -98,6 +88,9 @@ public final class ProduceSession {
 
     private boolean flushScheduled;
     private boolean requested = true;
+    /** Whether a request that may be forwarded is incomplete. No other request or response may pass it. */
+    private boolean exclusive;
+
     private boolean halfClosed;
     private boolean closed;
     private long inFlightBytes;
@@ -105,20 +98,13 @@ public final class ProduceSession {
     private int unsentResults;
 
     ProduceSession(
-            PartitionRouter router,
-            WriteValidation validation,
-            ByteBudget budget,
-            MonotonicClock clock,
+            WritePath path,
             AccessControl accessControl,
             Quotas.Meter meter,
             RequestContext context,
             ResponseStream stream,
             Client client) {
-        this.router = router;
-        this.validation = validation;
-        this.sequence = validation.newSequence(context);
-        this.budget = budget;
-        this.clock = clock;
+        this.path = path;
         this.accessControl = accessControl;
         this.meter = meter;
         this.watch = new ProduceStreamWatch(accessControl, context, this::revoke);
@@ -134,32 +120,40 @@ public final class ProduceSession {
      * Submits the next request. Calls must not be concurrent. If this throws, the caller must {@link #abort} the
      * session.
      *
+     * @param forwarding null to reject the writes for other leaders. Otherwise, which must then hold for all requests
+     *     of the session, it creates topics and forwards writes as {@link ProduceApi#produce} does. It then serves one
+     *     request at a time, which keeps the writes of a partition in order even if its leader changes.
      * @throws FailureException {@code INVALID_REQUEST}, or as {@link AccessControl#of}
      */
-    public void submit(long correlationId, ProduceApi.Request request) throws FailureException {
+    public void submit(
+            long correlationId,
+            ProduceApi.Request request,
+            @Nullable Forwarding<List<Integer>, ProduceOutcome.Appended> forwarding)
+            throws FailureException {
         Access access = accessControl.of(context);
-        request.validate(MAX_WRITES);
+        request.validate();
         watch.onRequest(request.writes().stream().map(write -> write.partition().topic()));
-        long deadlineNanos = clock.nanos() + request.timeoutNanos(context);
-        boolean charged = budget.tryAcquire(context.memory().produceShare(), request.sizeBytes());
-        InFlight inFlight = new InFlight(correlationId, request, deadlineNanos, charged);
-        List<WriteValidation.Prepared> prepared =
-                new ArrayList<>(request.writes().size());
+        long deadlineNanos = path.deadlineNanos(context, request);
+        InFlight inFlight = new InFlight(correlationId, request, path.charge(request.sizeBytes()));
+        if (forwarding != null) {
+            serial.execute(() -> exclusive = true);
+            var _ = path.createTopicsAndPrepare(access, request, deadlineNanos, inFlight.charged, forwarding)
+                    .thenAccept(prepared -> serial.execute(() -> admit(inFlight, request.writes(), prepared)))
+                    .exceptionally(thrown -> {
+                        release(inFlight);
+                        abort(Futures.cause(thrown));
+                        return null;
+                    });
+            return;
+        }
         try {
-            RequestRegistration registration = validation.newRegistration(request, router, access);
-            for (ProduceApi.Write write : request.writes()) {
-                Failure denial = request.denial(access, write.partition().topic());
-
-                prepared.add(
-                        denial == null
-                                ? prepare(inFlight, write.chargedTo(meter, write.resume()), registration)
-                                : WriteValidation.misrouted(denial));
-            }
+            List<WriteValidation.Prepared> prepared =
+                    path.prepare(access, request, deadlineNanos, inFlight.charged, null);
+            serial.execute(() -> admit(inFlight, request.writes(), prepared));
         } catch (RuntimeException e) {
             release(inFlight);
             throw e;
         }
-        serial.execute(() -> admit(inFlight, request.writes(), prepared));
     }
 
     /** Signals the end of the requests. The stream completes after the last result. */
@@ -183,21 +177,11 @@ public final class ProduceSession {
         });
     }
 
-    private WriteValidation.Prepared prepare(
-            InFlight request, ProduceApi.Write write, @Nullable RequestRegistration registration) {
-        PartitionReplica replica;
-        try {
-            replica = router.localLeader(write.partition());
-        } catch (FailureException e) {
-            return WriteValidation.misrouted(e.failure());
-        }
-        return request.charged
-                ? validation.prepare(write, replica, request.acks, request.deadlineNanos, registration)
-                : WriteValidation.rejected(replica, ProduceApi.overBudget(), request.deadlineNanos);
-    }
-
     private void admit(InFlight request, List<ProduceApi.Write> writes, List<WriteValidation.Prepared> prepared) {
         requested = false;
+        for (int i = 0; i < writes.size() && !closed; i++) {
+            track(writes.get(i).partition());
+        }
         if (closed) {
             release(request);
             return;
@@ -205,51 +189,37 @@ public final class ProduceSession {
         inFlightBytes += request.sizeBytes;
         unsentResults += writes.size();
         for (int i = 0; i < writes.size(); i++) {
-            PartitionId partition = writes.get(i).partition();
-            ResponseOrder<Response> order = track(partition);
-            if (order == null) {
-                // This write and the following ones are never started.
-                unsentResults -= writes.size() - i;
-                completeWrites(request, writes.size() - i);
-                fail(tooManyPartitions().toException());
-                return;
-            }
             int index = i;
+            PartitionId partition = writes.get(i).partition();
+            ResponseOrder<Response> order = Objects.requireNonNull(partitions.get(partition));
             ResponseOrder.Slot<Response> slot = order.open();
-            prepared.get(i)
-                    .start(
-                            sequence,
-                            order.queue(),
-                            outcome -> serial.execute(() -> {
-                                completeWrites(request, 1);
-                                if (outcome instanceof ProduceOutcome.Rejected(Failure failure)) {
-                                    router.observer().onProduceError(failure.reason());
-                                }
-                                WriteResult result =
-                                        new WriteResult(index, partition, ProduceApi.result(outcome, router));
-                                order.complete(slot, new Response(request, result), outgoing::add);
-                                scheduleFlush();
-                            }));
+            path.start(
+                    prepared.get(i),
+                    order.queue(),
+                    outcome -> serial.execute(() -> {
+                        completeWrite(request);
+                        WriteResult result = new WriteResult(index, partition, path.report(outcome));
+                        order.complete(slot, new Response(request, result), outgoing::add);
+                        scheduleFlush();
+                    }));
         }
         maybeRequestNext();
     }
 
-    /** Returns the partition's state, or null if the session cannot track another partition. */
-    private @Nullable ResponseOrder<Response> track(PartitionId partition) {
-        ResponseOrder<Response> order = partitions.get(partition);
-        if (order == null
-                && partitions.size() < MAX_PARTITIONS
-                && context.memory().reserve(PARTITION_BYTES + partition.topic().length())) {
-            order = new ResponseOrder<>();
-            partitions.put(partition, order);
+    /** Creates the partition's state, or fails the stream if the session cannot track another partition. */
+    private void track(PartitionId partition) {
+        if (partitions.containsKey(partition)) {
+            return;
         }
-        return order;
-    }
-
-    private Failure tooManyPartitions() {
-        return partitions.size() >= MAX_PARTITIONS
-                ? Failures.invalid("a stream can write to at most " + MAX_PARTITIONS + " partitions; open another one")
-                : Failures.throttled("this broker has no memory to track another partition of this stream" + REOPEN);
+        if (partitions.size() >= MAX_PARTITIONS) {
+            fail(Failures.invalid("a stream can write to at most " + MAX_PARTITIONS + " partitions; open another one")
+                    .toException());
+        } else if (context.memory().reserve(PARTITION_BYTES + partition.topic().length())) {
+            partitions.put(partition, new ResponseOrder<>());
+        } else {
+            fail(Failures.throttled("this broker has no memory to track another partition of this stream" + REOPEN)
+                    .toException());
+        }
     }
 
     /** Flushes after the tasks already queued, so that writes that complete together share a response. */
@@ -264,6 +234,9 @@ public final class ProduceSession {
     }
 
     private void flush() {
+        if (exclusive && !closed) {
+            return;
+        }
         while (!outgoing.isEmpty() && (closed || stream.isReady())) {
             InFlight request = outgoing.element().request();
             List<WriteResult> results = new ArrayList<>();
@@ -305,17 +278,17 @@ public final class ProduceSession {
         unreadBytes += Math.max(0, extraBytes);
     }
 
-    private void completeWrites(InFlight request, int writes) {
-        request.pendingWrites -= writes;
-        if (request.pendingWrites == 0) {
+    private void completeWrite(InFlight request) {
+        if (--request.pendingWrites == 0) {
             inFlightBytes -= request.sizeBytes;
+            exclusive = false;
             release(request);
         }
     }
 
     private void maybeRequestNext() {
         boolean clientReads = outgoing.isEmpty() || stream.isReady();
-        boolean hasCapacity = inFlightBytes < MAX_IN_FLIGHT_BYTES && unsentResults < MAX_WRITES;
+        boolean hasCapacity = !exclusive && inFlightBytes < MAX_IN_FLIGHT_BYTES && unsentResults < MAX_UNSENT_RESULTS;
         if (!closed && !requested && !halfClosed && clientReads && hasCapacity) {
             requested = true;
             requestWithinQuota();
@@ -345,7 +318,7 @@ public final class ProduceSession {
 
     private void release(InFlight request) {
         if (request.charged) {
-            budget.release(context.memory().produceShare(), request.sizeBytes);
+            path.release(request.sizeBytes);
         }
     }
 

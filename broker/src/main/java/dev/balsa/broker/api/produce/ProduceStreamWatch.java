@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * A stream carries the writes to many topics, so losing one of them only fails its writes. Calls must not be
  * concurrent.
  */
-public final class ProduceStreamWatch {
+final class ProduceStreamWatch {
     /** A stream with more topics ends only with its password. */
     private static final int MAX_TOPICS = 100;
 
@@ -40,7 +40,7 @@ public final class ProduceStreamWatch {
      *
      * @throws FailureException as {@link AccessControl#of}
      */
-    public void onRequest(Stream<String> topicNames) throws FailureException {
+    void onRequest(Stream<String> topicNames) throws FailureException {
         Access access = control.of(context);
         if (access.isRestricted()) {
             topicNames

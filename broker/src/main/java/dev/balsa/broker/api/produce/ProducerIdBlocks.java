@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.produce;
 
+import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -9,19 +10,16 @@ import dev.balsa.raft.ReplicaId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
-import java.util.function.LongConsumer;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Allocates producer ids from blocks reserved at the controller. A restart discards the rest of a block. */
 public final class ProducerIdBlocks implements ProducerIds {
     private static final int MAX_WAITING = 10_000;
 
-    private record Waiter(LongConsumer onId, Consumer<Failure> onFailure) {}
-
     private final ControllerLink controller;
     private final ReplicaId self;
-    private final ArrayDeque<Waiter> waiting = new ArrayDeque<>();
+    private final ArrayDeque<CompletableFuture<Long>> waiting = new ArrayDeque<>();
     private long nextId;
     private long endId;
     private boolean requestInFlight;
@@ -32,30 +30,21 @@ public final class ProducerIdBlocks implements ProducerIds {
     }
 
     @Override
-    public void next(LongConsumer onId, Consumer<Failure> onFailure) {
-        long id;
+    public CompletableFuture<Long> next() {
+        CompletableFuture<Long> id = new CompletableFuture<>();
         synchronized (this) {
-            if (nextId == endId) {
-                if (waiting.size() < MAX_WAITING) {
-                    waiting.add(new Waiter(onId, onFailure));
-                    id = -1;
-                } else {
-                    id = -2;
-                }
-            } else {
-                id = nextId++;
+            if (nextId < endId) {
+                return CompletableFuture.completedFuture(nextId++);
             }
+            if (waiting.size() >= MAX_WAITING) {
+                return Futures.failed(
+                        Failures.throttled(MAX_WAITING + " producers are waiting for an id; try again in a moment")
+                                .withRetryAfterMs(200));
+            }
+            waiting.add(id);
         }
-        if (id >= 0) {
-            onId.accept(id);
-        } else if (id == -1) {
-            requestBlock();
-        } else {
-            onFailure.accept(Failure.of(
-                            ErrorReason.THROTTLED,
-                            MAX_WAITING + " producers are waiting for an id; try again in a moment")
-                    .withRetryAfterMs(200));
-        }
+        requestBlock();
+        return id;
     }
 
     private void requestBlock() {
@@ -69,7 +58,7 @@ public final class ProducerIdBlocks implements ProducerIds {
     }
 
     private void onBlock(ControllerLink.@Nullable IdBlock block, @Nullable Throwable thrown) {
-        List<Waiter> served = new ArrayList<>();
+        List<CompletableFuture<Long>> served = new ArrayList<>();
         long firstId;
         synchronized (this) {
             requestInFlight = false;
@@ -85,9 +74,9 @@ public final class ProducerIdBlocks implements ProducerIds {
         }
         for (int i = 0; i < served.size(); i++) {
             if (block != null) {
-                served.get(i).onId().accept(firstId + i);
+                served.get(i).complete(firstId + i);
             } else {
-                served.get(i).onFailure().accept(failure(thrown));
+                served.get(i).completeExceptionally(failure(thrown).toException());
             }
         }
         requestBlock();

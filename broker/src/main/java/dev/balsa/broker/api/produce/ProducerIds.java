@@ -4,13 +4,12 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.common.error.ErrorReason;
-import java.util.function.Consumer;
-import java.util.function.LongConsumer;
+import java.util.concurrent.CompletableFuture;
 
 /** Allocates producer ids that are unique over the lifetime of the cluster. Thread-safe and non-blocking. */
 public interface ProducerIds {
-    /** Calls exactly one of the callbacks, on any thread and possibly before returning. */
-    void next(LongConsumer onId, Consumer<Failure> onFailure);
+    /** Fails with a retriable error if the controller is unavailable or too many callers are waiting. */
+    CompletableFuture<Long> next();
 
     /** Returns false only if the id was certainly never allocated. */
     default boolean isIssued(long id) {

@@ -4,6 +4,7 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.access.Access;
+import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
@@ -24,6 +25,7 @@ import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -35,12 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriteValidation {
     /** A routed write that has not reached its replica yet. */
-    record Prepared(boolean isExpensive, BiConsumer<WritePipeline, Consumer<ProduceOutcome>> action) {
-        /** Starts the write after the earlier ones of the sequence. */
-        void start(TaskSequence sequence, WritePipeline pipeline, Consumer<ProduceOutcome> done) {
-            sequence.add(isExpensive, () -> action.accept(pipeline, done));
-        }
-    }
+    record Prepared(boolean isExpensive, BiConsumer<WritePipeline, Consumer<ProduceOutcome>> action) {}
 
     private final ProducerIds producerIds;
     private final TransactionRegistrar registrar;
@@ -88,15 +85,19 @@ public final class WriteValidation {
                                 .toList());
     }
 
+    /** Obtains the batch and charges it to the quota, which thus happens only at the partition's leader. */
     Prepared prepare(
             ProduceApi.Write write,
+            Quotas.Meter meter,
             PartitionReplica replica,
             Acks acks,
             long deadlineNanos,
             @Nullable RequestRegistration registration) {
         try {
             ProducePolicy policy = replica.producePolicy();
-            RecordBatch batch = BatchValidator.parse(write.payload().batch(policy.maxBatchBytes()), policy);
+            ByteBuffer bytes = write.payload().batch(policy.maxBatchBytes());
+            meter.charge(bytes.remaining());
+            RecordBatch batch = BatchValidator.parse(bytes, policy);
             if (!batch.isCompressed()) {
                 return accepted(validator.validate(batch, policy), write, replica, acks, deadlineNanos, registration);
             }

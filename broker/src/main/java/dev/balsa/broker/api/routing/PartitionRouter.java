@@ -15,10 +15,7 @@ import dev.balsa.broker.partition.Replicas;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +29,14 @@ public final class PartitionRouter {
         /** The local replica is the leader, or was last known to be and reports the error itself. */
         record Local(PartitionReplica replica) implements Target {}
 
-        record Remote(LeaderAddress leader) implements Target {}
+        record Remote(PartitionId partition, LeaderAddress leader) implements Target {
+            public Failure notLeader() {
+                return Failure.of(
+                                ErrorReason.NOT_LEADER,
+                                "broker " + leader.leaderId() + " leads " + partition + "; send the request there")
+                        .withLeader(leader);
+            }
+        }
 
         record Unavailable(Failure failure) implements Target {}
     }
@@ -76,6 +80,11 @@ public final class PartitionRouter {
         };
     }
 
+    /** @param denial why the request may not use the partition, or null */
+    public Target route(PartitionId partition, @Nullable Failure denial) {
+        return denial == null ? route(partition) : new Target.Unavailable(denial);
+    }
+
     /** Returns the partition's Raft group, which differs if its topic is deleted and created again. */
     public Optional<RaftGroupId> group(PartitionId partition) {
         return lookup.find(partition) instanceof LeaderLookup.Route.Known known
@@ -87,7 +96,7 @@ public final class PartitionRouter {
     public PartitionReplica localLeader(PartitionId partition) throws FailureException {
         return switch (route(partition)) {
             case Target.Local(PartitionReplica replica) -> replica;
-            case Target.Remote(LeaderAddress leader) -> throw new RedirectException(notLeader(partition, leader));
+            case Target.Remote remote -> throw new RedirectException(remote.notLeader());
             case Target.Unavailable(Failure failure) -> throw failure.toException();
         };
     }
@@ -96,55 +105,37 @@ public final class PartitionRouter {
      * Serves the local items of a request in order on the calling thread, and forwards the others with one request
      * per leader.
      *
+     * @param targetOf usually the {@link #route} of the item's partition
+     * @param forwarding if null, the items of other leaders fail with {@code NOT_LEADER}
      * @return one result per item, in order
      */
     public <Q, T> CompletableFuture<List<Result<T>>> fanOut(
             List<Q> items,
-            Function<Q, PartitionId> partitionOf,
-            @Nullable Forwarding<T> forwarding,
+            Function<Q, Target> targetOf,
+            @Nullable Forwarding<List<Q>, T> forwarding,
             long timeoutNanos,
             LocalHandler<Q, T> local) {
-        return fanOut(items, partitionOf, _ -> null, forwarding, timeoutNanos, local);
-    }
-
-    /** @param denial returns why the request may not use a topic, or null */
-    public <Q, T> CompletableFuture<List<Result<T>>> fanOut(
-            List<Q> items,
-            Function<Q, PartitionId> partitionOf,
-            Function<String, @Nullable Failure> denial,
-            @Nullable Forwarding<T> forwarding,
-            long timeoutNanos,
-            LocalHandler<Q, T> local) {
-        Function<PartitionId, Target> router = partition -> {
-            Failure denied = denial.apply(partition.topic());
-            return denied == null ? route(partition) : new Target.Unavailable(denied);
-        };
-        // Each partition is routed once, so that its writes take the same path and stay in order.
-        Map<PartitionId, Target> targets = new HashMap<>();
-        Map<Integer, List<Integer>> indexesByLeader = new LinkedHashMap<>();
+        FanOut<Q, T> remote = forwarding == null ? null : new FanOut<>(forwarding);
         List<CompletableFuture<Result<T>>> results = new ArrayList<>(items.size());
         for (Q item : items) {
-            PartitionId partition = partitionOf.apply(item);
             CompletableFuture<Result<T>> result = new CompletableFuture<>();
+            Consumer<T> succeed = value -> result.complete(new Result.Ok<>(value));
             Consumer<Failure> fail = failure -> result.complete(failed(failure));
-            switch (targets.computeIfAbsent(partition, router)) {
-                case Target.Local(PartitionReplica replica) ->
-                    local.handle(item, replica, value -> result.complete(new Result.Ok<>(value)), fail);
-                case Target.Remote(LeaderAddress leader)
-                when forwarding == null -> fail.accept(notLeader(partition, leader));
-                case Target.Remote(LeaderAddress leader) ->
-                    indexesByLeader
-                            .computeIfAbsent(leader.leaderId(), _ -> new ArrayList<>())
-                            .add(results.size());
+            switch (targetOf.apply(item)) {
+                case Target.Local(PartitionReplica replica) -> local.handle(item, replica, succeed, fail);
+                case Target.Remote other -> {
+                    if (remote == null) {
+                        fail.accept(other.notLeader());
+                    } else {
+                        remote.add(other.leader().leaderId(), item, forwarded -> forwarded.match(succeed, fail));
+                    }
+                }
                 case Target.Unavailable(Failure failure) -> fail.accept(failure);
             }
             results.add(result);
         }
-        if (forwarding != null) {
-            indexesByLeader.forEach((leaderId, indexes) -> merge(
-                    leaderId,
-                    forwarding.forward(leaderId, indexes, timeoutNanos),
-                    indexes.stream().map(results::get).toList()));
+        if (remote != null) {
+            remote.send(timeoutNanos);
         }
         return Futures.all(results);
     }
@@ -163,25 +154,6 @@ public final class PartitionRouter {
             result.completeExceptionally(e);
         }
         return result;
-    }
-
-    private <T> void merge(
-            int leaderId, CompletableFuture<List<Result<T>>> response, List<CompletableFuture<Result<T>>> results) {
-        var _ = response.whenComplete((remote, thrown) -> {
-            if (remote != null && remote.size() == results.size()) {
-                for (int i = 0; i < results.size(); i++) {
-                    results.get(i).complete(remote.get(i));
-                }
-                return;
-            }
-            Failure failure = remote == null
-                    ? Futures.failure(thrown)
-                    : Failure.of(
-                            ErrorReason.INTERNAL,
-                            "broker " + leaderId + " returned " + remote.size() + " of " + results.size()
-                                    + " results; the outcome is unknown");
-            results.forEach(result -> result.complete(failed(failure)));
-        });
     }
 
     public <T> Result<T> failed(Failure failure) {
@@ -212,14 +184,7 @@ public final class PartitionRouter {
         if (!leader.isKnown() || leader.leaderId() == brokerId) {
             return new Target.Unavailable(Failures.noLeader("no leader of " + partition + " is known at the moment"));
         }
-        return new Target.Remote(leader);
-    }
-
-    private static Failure notLeader(PartitionId partition, LeaderAddress leader) {
-        return Failure.of(
-                        ErrorReason.NOT_LEADER,
-                        "broker " + leader.leaderId() + " leads " + partition + "; send the request there")
-                .withLeader(leader);
+        return new Target.Remote(partition, leader);
     }
 
     private static Failure unknownTopic(PartitionId partition) {

@@ -60,13 +60,12 @@ public final class TransactionRouter extends CoordinatorRouter<TransactionCoordi
 
     CompletableFuture<TransactionReply> submit(
             TransactionCoordinator coordinator, TransactionRequest request, long deadlineNanos) {
-        return coordinator.submit(request, OptionalLong.empty(), deadlineNanos).thenCompose(reply -> {
-            if (!(reply instanceof TransactionReply.NeedsProducerId)) {
-                return CompletableFuture.completedFuture(reply);
-            }
-            CompletableFuture<Long> id = new CompletableFuture<>();
-            producerIds.next(id::complete, failure -> id.completeExceptionally(failure.toException()));
-            return id.thenCompose(spare -> coordinator.submit(request, OptionalLong.of(spare), deadlineNanos));
-        });
+        return coordinator
+                .submit(request, OptionalLong.empty(), deadlineNanos)
+                .thenCompose(reply -> reply instanceof TransactionReply.NeedsProducerId
+                        ? producerIds
+                                .next()
+                                .thenCompose(id -> coordinator.submit(request, OptionalLong.of(id), deadlineNanos))
+                        : CompletableFuture.completedFuture(reply));
     }
 }

@@ -21,10 +21,10 @@ public record TransactionWrite(
     /** Sends the content of the request to its participants. Every attempt must send the same, with sequence 0. */
     public interface Content {
         /** Writes the records, and returns the base offset of each write. Fails if any write fails. */
-        CompletableFuture<List<Long>> produce(TransactionIdentity transaction) throws FailureException;
+        CompletableFuture<List<Long>> produce(TransactionIdentity transaction);
 
         /** Adds the offsets, if there are any, to the transaction. */
-        CompletableFuture<?> commitOffsets(TransactionIdentity transaction) throws FailureException;
+        CompletableFuture<?> commitOffsets(TransactionIdentity transaction);
     }
 
     void validate() throws FailureException {

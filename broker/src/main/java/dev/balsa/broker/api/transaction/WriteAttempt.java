@@ -40,10 +40,8 @@ final class WriteAttempt {
     }
 
     CompletableFuture<TransactionReply.Written> run() {
-        CompletableFuture<Boolean> offsets =
-                Futures.attempt(() -> write.content().commitOffsets(transaction).thenApply(_ -> true));
-        CompletableFuture<List<Long>> records =
-                Futures.attempt(() -> write.content().produce(transaction));
+        CompletableFuture<?> offsets = write.content().commitOffsets(transaction);
+        CompletableFuture<List<Long>> records = write.content().produce(transaction);
         return CompletableFuture.allOf(offsets, records)
                 .handle((_, thrown) -> Optional.ofNullable(thrown).map(Futures::failure))
                 .thenCompose(failure -> end(failure.isEmpty() ? records.join() : null, failure.orElse(null)));

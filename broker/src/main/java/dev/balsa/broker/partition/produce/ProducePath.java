@@ -443,9 +443,7 @@ public final class ProducePath {
 
     private @Nullable Failure validate(ProduceWrite write) {
         if (write.pipeline().isFailed() && !write.resume()) {
-            return Failure.of(
-                    ErrorReason.STREAM_PARTITION_FAILED,
-                    "an earlier batch for this partition failed; resend from that one on, the first with resume = true");
+            return WritePipeline.rejection();
         }
         if (!leadership.isLeader()) {
             return leadership.notLeader();

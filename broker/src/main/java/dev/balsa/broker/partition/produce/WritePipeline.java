@@ -1,5 +1,7 @@
 package dev.balsa.broker.partition.produce;
 
+import dev.balsa.broker.error.Failure;
+import dev.balsa.common.error.ErrorReason;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -7,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * that an in-flight batch never overtakes a failed one.
  */
 public final class WritePipeline {
-    // Written by the event loop, or by the caller if there is no local replica. A race only causes extra rejections.
+    // Written by the event loop, or by the caller if another broker leads. A race only causes extra rejections.
     private volatile boolean failed;
     private final AtomicInteger queued = new AtomicInteger();
 
@@ -19,8 +21,15 @@ public final class WritePipeline {
         failed = true;
     }
 
-    void resume() {
+    public void resume() {
         failed = false;
+    }
+
+    /** The error of a write that follows a failed one and does not resume. */
+    public static Failure rejection() {
+        return Failure.of(
+                ErrorReason.STREAM_PARTITION_FAILED,
+                "an earlier batch for this partition failed; resend from that one on, the first with resume = true");
     }
 
     void enqueued() {

@@ -4,18 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class CheckedProducerIdsTest {
     private static CheckedProducerIds broker(long serial) {
-        return new CheckedProducerIds((onId, _) -> onId.accept(serial), "cluster");
+        return new CheckedProducerIds(() -> CompletableFuture.completedFuture(serial), "cluster");
     }
 
     private static long issue(long serial) {
-        AtomicLong id = new AtomicLong();
-        broker(serial).next(id::set, failure -> {});
-        return id.get();
+        return broker(serial).next().resultNow();
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.balsa.broker.api.produce;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.replication.ControllerLink;
@@ -48,7 +49,10 @@ class ProducerIdBlocksTest {
     private final ProducerIdBlocks ids = new ProducerIdBlocks(controller, SELF);
 
     private void requestId() {
-        ids.next(allocated::add, failure -> failed.add(failure.reason()));
+        var _ = ids.next()
+                .handle((id, thrown) -> thrown == null
+                        ? allocated.add(id)
+                        : failed.add(Futures.failure(thrown).reason()));
     }
 
     @Test

@@ -75,7 +75,7 @@ class TransactionListingTest {
                 new KnownLeaders(metadata, table, _ -> false, _ -> true, _ -> {}),
                 startCoordinator(),
                 metadata,
-                (_, _) -> fail("a listing needs no producer id"));
+                () -> fail("a listing needs no producer id"));
         api = new TransactionApi(router, metadata, null, Runnable::run, clock, OpenAccess.control());
     }
 
