@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BrokerLayersTest {
     private static final String COMPOSITION_ROOT = "dev.balsa.broker.server";
     private static final String API = "dev.balsa.broker.api..";
+    private static final String MESSAGES = "dev.balsa.proto.v1";
     private static final String GRPC = "dev.balsa.broker.grpc..";
     private static final String PEER = "dev.balsa.broker.peer";
     private static final String TRANSPORT = "dev.balsa.broker.peer.transport";
@@ -129,14 +130,17 @@ class BrokerLayersTest {
                 .check(Product.CLASSES);
     }
 
+    /** The messages of {@code balsa.v1} may serve as values. */
     @Test
-    void applicationLayerIsIndependentOfWireProtocols() {
+    void applicationLayerIsIndependentOfTransports() {
         noClasses()
                 .that()
                 .resideInAPackage(API)
                 .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("io.grpc..", "io.netty..", "com.google..", "dev.balsa.proto..")
+                .dependOnClassesThat(JavaClass.Predicates.resideInAnyPackage(
+                                "io.grpc..", "io.netty..", "com.google..", "dev.balsa.proto..")
+                        .and(JavaClass.Predicates.resideOutsideOfPackages(MESSAGES, "com.google.protobuf"))
+                        .or(areGeneratedStubs()))
                 .check(Product.CLASSES);
     }
 
@@ -165,6 +169,7 @@ class BrokerLayersTest {
                 .and(JavaClass.Predicates.resideOutsideOfPackages(
                         Product.CONSOLE,
                         Product.COMMON,
+                        MESSAGES,
                         API,
                         HTTP,
                         "dev.balsa.broker.error",
@@ -175,8 +180,10 @@ class BrokerLayersTest {
                 .that()
                 .resideInAPackage(Product.CONSOLE)
                 .should()
-                .dependOnClassesThat(components.or(JavaClass.Predicates.resideInAnyPackage(
-                        "io.grpc..", "com.google.protobuf..", GRPC, PEER, COMPOSITION_ROOT)))
+                .dependOnClassesThat(components
+                        .or(JavaClass.Predicates.resideInAnyPackage(
+                                "io.grpc..", "com.google.protobuf..", GRPC, PEER, COMPOSITION_ROOT))
+                        .or(areGeneratedStubs()))
                 .check(Product.CLASSES);
     }
 
@@ -184,15 +191,17 @@ class BrokerLayersTest {
     void kafkaListenerUsesOnlyTheApplicationLayerAndValues() {
         DescribedPredicate<JavaClass> components = JavaClass.Predicates.resideInAPackage("dev.balsa..")
                 .and(JavaClass.Predicates.resideOutsideOfPackages(
-                        Product.KAFKA, Product.COMMON, API, LISTENER, "dev.balsa.broker.error", SECURITY))
+                        Product.KAFKA, Product.COMMON, MESSAGES, API, LISTENER, "dev.balsa.broker.error", SECURITY))
                 .and(HasName.Predicates.nameMatching("(?!.*[.](AuditLog|Bytes|GroupTopic)$).*"))
                 .and(DescribedPredicate.describe("are components", type -> isComponent(type) && !type.isInterface()));
         noClasses()
                 .that()
                 .resideInAPackage(Product.KAFKA)
                 .should()
-                .dependOnClassesThat(components.or(
-                        JavaClass.Predicates.resideInAnyPackage("com.google.protobuf..", GRPC, PEER, COMPOSITION_ROOT)))
+                .dependOnClassesThat(components
+                        .or(JavaClass.Predicates.resideInAnyPackage(
+                                "com.google.protobuf..", GRPC, PEER, COMPOSITION_ROOT))
+                        .or(areGeneratedStubs()))
                 .check(Product.CLASSES);
     }
 

@@ -12,8 +12,10 @@ import dev.balsa.broker.coordinator.group.state.Rebalance;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.proto.v1.GroupState;
+import dev.balsa.proto.v1.ListGroupsRequest;
+import dev.balsa.proto.v1.ListGroupsResponse;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -27,11 +29,13 @@ final class GroupRoutes {
      * @param truncated whether more groups match the filter
      * @param unreachablePartitions the partitions of the group topic whose groups are missing
      */
-    record Groups(List<GroupApi.Listing> groups, boolean truncated, int unreachablePartitions) {}
+    record Groups(List<ListingBody> groups, boolean truncated, int unreachablePartitions) {}
+
+    record ListingBody(String group, String state, int members, int coordinatorId, String protocolType) {}
 
     /** @param history newest first */
     record GroupBody(
-            GroupApi.State state,
+            String state,
             long epoch,
             String assignor,
             String protocolType,
@@ -56,17 +60,22 @@ final class GroupRoutes {
     private GroupRoutes() {}
 
     static Groups list(Call call) throws FailureException {
-        List<GroupApi.Listing> groups = new ArrayList<>();
+        List<ListingBody> groups = new ArrayList<>();
         Set<Integer> unreachable = new HashSet<>();
         String token = "";
         do {
-            var query = new GroupApi.ListQuery(EnumSet.allOf(GroupApi.State.class), 0, token);
-            GroupApi.Page page = call.await(call.api().groups().list(call.context(), query, false));
-            page.groups().stream()
-                    .filter(group -> call.query().matchesFilter(group.group()))
-                    .forEach(groups::add);
-            unreachable.addAll(page.unreachablePartitions());
-            token = page.nextPageToken();
+            var query = ListGroupsRequest.newBuilder().setPageToken(token).build();
+            ListGroupsResponse page = call.await(call.api().groups().list(call.context(), query));
+            page.getGroupsList().stream()
+                    .filter(group -> call.query().matchesFilter(group.getGroup()))
+                    .forEach(group -> groups.add(new ListingBody(
+                            group.getGroup(),
+                            name(group.getState()),
+                            group.getMembers(),
+                            group.getCoordinatorId(),
+                            group.getProtocolType())));
+            unreachable.addAll(page.getUnreachablePartitionsList());
+            token = page.getNextPageToken();
         } while (!token.isEmpty() && groups.size() <= MAX_LISTED);
         return new Groups(groups.stream().limit(MAX_LISTED).toList(), groups.size() > MAX_LISTED, unreachable.size());
     }
@@ -76,7 +85,7 @@ final class GroupRoutes {
                 call.api().groups().describe(call.context(), call.query().text("group")));
         Group group = description.group();
         return new GroupBody(
-                GroupApi.State.of(group),
+                name(GroupApi.state(group)),
                 group.epoch(),
                 group.assignor(),
                 group.protocolType(),
@@ -121,5 +130,9 @@ final class GroupRoutes {
             case Result.Failed<PartitionPositions.Position>(Failure failure) ->
                 new PartitionLag(id, owner, committed, null, null, failure.message());
         };
+    }
+
+    private static String name(GroupState state) {
+        return state.name().replace("GROUP_STATE_", "");
     }
 }

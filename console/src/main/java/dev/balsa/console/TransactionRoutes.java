@@ -1,14 +1,14 @@
 package dev.balsa.console;
 
-import dev.balsa.broker.api.transaction.TransactionApi;
-import dev.balsa.broker.api.transaction.TransactionDescription;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.proto.v1.ListTransactionsRequest;
+import dev.balsa.proto.v1.ListTransactionsResponse;
+import dev.balsa.proto.v1.TransactionDescription;
+import dev.balsa.proto.v1.TransactionState;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.OptionalLong;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Transactional ids and their latest transactions. */
@@ -24,7 +24,7 @@ final class TransactionRoutes {
      */
     record TransactionBody(
             String id,
-            TransactionDescription.State state,
+            String state,
             String producerId,
             int producerEpoch,
             int timeoutMs,
@@ -41,23 +41,20 @@ final class TransactionRoutes {
 
     /** With {@code unfinished=true}, lists only ids whose transaction is open or awaits its markers. */
     static Transactions list(Call call) throws FailureException {
-        Set<TransactionDescription.State> states =
-                call.query().text("unfinished", "").equals("true")
-                        ? EnumSet.of(
-                                TransactionDescription.State.ONGOING,
-                                TransactionDescription.State.PREPARE_COMMIT,
-                                TransactionDescription.State.PREPARE_ABORT)
-                        : EnumSet.allOf(TransactionDescription.State.class);
+        ListTransactionsRequest.Builder query = ListTransactionsRequest.newBuilder();
+        if (call.query().text("unfinished", "").equals("true")) {
+            query.addStates(TransactionState.TRANSACTION_STATE_ONGOING)
+                    .addStates(TransactionState.TRANSACTION_STATE_PREPARE_COMMIT)
+                    .addStates(TransactionState.TRANSACTION_STATE_PREPARE_ABORT);
+        }
         List<TransactionBody> found = new ArrayList<>();
-        String startAfter = "";
         do {
-            var query = new TransactionApi.ListQuery(states, startAfter);
-            TransactionApi.Page page = call.await(call.api().transactions().list(call.context(), query, false));
-            page.transactions().stream()
-                    .filter(transaction -> call.query().matchesFilter(transaction.transactionalId()))
+            ListTransactionsResponse page = call.await(call.api().transactions().list(call.context(), query.build()));
+            page.getTransactionsList().stream()
+                    .filter(transaction -> call.query().matchesFilter(transaction.getTransactionalId()))
                     .forEach(transaction -> found.add(body(transaction)));
-            startAfter = page.nextStartAfter();
-        } while (!startAfter.isEmpty() && found.size() <= MAX_LISTED);
+            query.setStartAfter(page.getNextStartAfter());
+        } while (!query.getStartAfter().isEmpty() && found.size() <= MAX_LISTED);
         return new Transactions(found.stream().limit(MAX_LISTED).toList(), found.size() > MAX_LISTED);
     }
 
@@ -72,17 +69,18 @@ final class TransactionRoutes {
     }
 
     private static TransactionBody body(TransactionDescription transaction) {
-        OptionalLong startedAtMs = transaction.startedAtMs();
         return new TransactionBody(
-                transaction.transactionalId(),
-                transaction.state(),
-                Long.toString(transaction.producer().producerId()),
-                transaction.producer().epoch(),
-                transaction.timeoutMs(),
-                startedAtMs.isEmpty() ? null : Math.max(0, System.currentTimeMillis() - startedAtMs.getAsLong()),
-                transaction.updatedAtMs(),
-                transaction.coordinatorId(),
-                transaction.partitions(),
-                transaction.awaitingMarkers());
+                transaction.getTransactionalId(),
+                transaction.getState().name().replace("TRANSACTION_STATE_", ""),
+                Long.toString(transaction.getProducerId()),
+                transaction.getProducerEpoch(),
+                transaction.getTransactionTimeoutMs(),
+                transaction.hasStartedAtMs()
+                        ? Math.max(0, System.currentTimeMillis() - transaction.getStartedAtMs())
+                        : null,
+                transaction.getUpdatedAtMs(),
+                transaction.getCoordinatorId(),
+                CommonMessages.partitions(transaction.getPartitionsList()),
+                CommonMessages.partitions(transaction.getAwaitingMarkersList()));
     }
 }

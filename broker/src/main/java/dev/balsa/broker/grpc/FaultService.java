@@ -1,21 +1,22 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.FaultApi;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.proto.fault.v1alpha1.ActiveFault;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
 import dev.balsa.proto.fault.v1alpha1.HealFaultsRequest;
 import dev.balsa.proto.fault.v1alpha1.HealFaultsResponse;
 import dev.balsa.proto.fault.v1alpha1.InjectFaultRequest;
 import dev.balsa.proto.fault.v1alpha1.InjectFaultResponse;
-import dev.balsa.proto.fault.v1alpha1.ListFaultsRequest;
 import dev.balsa.proto.fault.v1alpha1.ListFaultsResponse;
-import io.grpc.stub.StreamObserver;
+import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 
 /** Adapts {@link FaultApi} to gRPC. */
-public final class FaultService extends FaultServiceGrpc.FaultServiceImplBase {
+public final class FaultService implements BindableService {
     private final BrokerIdentity identity;
     private final FaultApi api;
 
@@ -25,35 +26,32 @@ public final class FaultService extends FaultServiceGrpc.FaultServiceImplBase {
     }
 
     @Override
-    public void injectFault(InjectFaultRequest request, StreamObserver<InjectFaultResponse> observer) {
-        GrpcCall.serve(observer, call -> {
-            identity.checkCluster(request.getClusterId());
-            FaultApi.Active fault =
-                    api.inject(call, () -> FaultMessages.fault(request.getFault()), request.getLeaseMs());
-            return CompletableFuture.completedFuture(
-                    InjectFaultResponse.newBuilder().setFault(message(fault)).build());
-        });
+    public ServerServiceDefinition bindService() {
+        return new ServiceBuilder(FaultServiceGrpc.getServiceDescriptor(), identity)
+                .addImmediate(FaultServiceGrpc.getInjectFaultMethod(), this::injectFault)
+                .addImmediate(FaultServiceGrpc.getListFaultsMethod(), (call, _) -> listFaults(call))
+                .addImmediate(FaultServiceGrpc.getHealFaultsMethod(), this::healFaults)
+                .build();
     }
 
-    @Override
-    public void listFaults(ListFaultsRequest request, StreamObserver<ListFaultsResponse> observer) {
-        GrpcCall.serve(observer, call -> {
-            FaultApi.Listing listing = api.list(call);
-            ListFaultsResponse.Builder list = ListFaultsResponse.newBuilder()
-                    .setBrokerId(identity.brokerId())
-                    .setInjectedTotal(listing.injectedTotal());
-            listing.faults().forEach(fault -> list.addFaults(message(fault)));
-            return CompletableFuture.completedFuture(list.build());
-        });
+    private InjectFaultResponse injectFault(RequestContext call, InjectFaultRequest request) throws FailureException {
+        FaultApi.Active fault = api.inject(call, () -> FaultMessages.fault(request.getFault()), request.getLeaseMs());
+        return InjectFaultResponse.newBuilder().setFault(message(fault)).build();
     }
 
-    @Override
-    public void healFaults(HealFaultsRequest request, StreamObserver<HealFaultsResponse> observer) {
-        GrpcCall.serve(
-                observer,
-                call -> CompletableFuture.completedFuture(HealFaultsResponse.newBuilder()
-                        .addAllHealedIds(api.heal(call, Set.copyOf(request.getIdsList())))
-                        .build()));
+    private ListFaultsResponse listFaults(RequestContext call) throws FailureException {
+        FaultApi.Listing listing = api.list(call);
+        ListFaultsResponse.Builder list = ListFaultsResponse.newBuilder()
+                .setBrokerId(identity.brokerId())
+                .setInjectedTotal(listing.injectedTotal());
+        listing.faults().forEach(fault -> list.addFaults(message(fault)));
+        return list.build();
+    }
+
+    private HealFaultsResponse healFaults(RequestContext call, HealFaultsRequest request) throws FailureException {
+        return HealFaultsResponse.newBuilder()
+                .addAllHealedIds(api.heal(call, Set.copyOf(request.getIdsList())))
+                .build();
     }
 
     private static ActiveFault message(FaultApi.Active fault) {

@@ -2,6 +2,7 @@ package dev.balsa.broker.grpc;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.fetch.FetchedRecords;
@@ -11,7 +12,6 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.FetchClient;
-import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchPartition;

@@ -1,5 +1,6 @@
 package dev.balsa.broker.grpc;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.api.group.GroupLag;
 import dev.balsa.broker.api.group.GroupOffset;
@@ -15,7 +16,6 @@ import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
@@ -23,13 +23,11 @@ import dev.balsa.proto.v1.DescribeGroupResponse;
 import dev.balsa.proto.v1.GetGroupLagResponse;
 import dev.balsa.proto.v1.GroupHeartbeatRequest;
 import dev.balsa.proto.v1.GroupHeartbeatResponse;
-import dev.balsa.proto.v1.GroupListing;
 import dev.balsa.proto.v1.GroupMember;
 import dev.balsa.proto.v1.GroupPartitions;
 import dev.balsa.proto.v1.GroupPartitionsList;
 import dev.balsa.proto.v1.GroupRebalance;
 import dev.balsa.proto.v1.GroupSubscription;
-import dev.balsa.proto.v1.ListGroupsResponse;
 import dev.balsa.proto.v1.OffsetCommit;
 import dev.balsa.proto.v1.PartitionLag;
 import dev.balsa.proto.v1.RebalanceCause;
@@ -37,7 +35,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -108,7 +105,7 @@ final class GroupMessages {
                     offset.getOffset(),
                     offset.hasLeaderEpoch() ? offset.getLeaderEpoch() : CommittedOffset.NO_EPOCH,
                     offset.getMetadata(),
-                    offset.hasExpectedOffset() ? OptionalLong.of(offset.getExpectedOffset()) : OptionalLong.empty()));
+                    CommonMessages.optional(offset.hasExpectedOffset(), offset.getExpectedOffset())));
         }
         return new GroupRequest.Commit(
                 request.getGroup(),
@@ -158,27 +155,12 @@ final class GroupMessages {
         return byTopic.values().stream().map(GroupPartitions.Builder::build).toList();
     }
 
-    static ListGroupsResponse page(GroupApi.Page page) {
-        ListGroupsResponse.Builder response = ListGroupsResponse.newBuilder()
-                .addAllUnreachablePartitions(page.unreachablePartitions())
-                .setNextPageToken(page.nextPageToken());
-        for (GroupApi.Listing listing : page.groups()) {
-            response.addGroups(GroupListing.newBuilder()
-                    .setGroup(listing.group())
-                    .setState(CommonMessages.state(listing.state()))
-                    .setMembers(listing.members())
-                    .setProtocolType(listing.protocolType())
-                    .setCoordinatorId(listing.coordinatorId()));
-        }
-        return response.build();
-    }
-
     static DescribeGroupResponse description(
             GroupApi.Description description, boolean includeHistory, Function<UUID, String> topicNames) {
         Group group = description.group();
         DescribeGroupResponse.Builder response = DescribeGroupResponse.newBuilder()
                 .setGroup(group.name())
-                .setState(CommonMessages.state(GroupApi.State.of(group)))
+                .setState(GroupApi.state(group))
                 .setGroupEpoch(group.epoch())
                 .setAssignor(group.assignor())
                 .setProtocolType(group.protocolType())

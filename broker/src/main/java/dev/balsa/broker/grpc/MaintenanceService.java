@@ -3,13 +3,7 @@ package dev.balsa.broker.grpc;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.admin.MaintenanceApi;
 import dev.balsa.broker.api.routing.RedirectException;
-import dev.balsa.broker.cluster.recovery.LostGroup;
-import dev.balsa.broker.cluster.recovery.RecoveryOutcome;
-import dev.balsa.broker.cluster.recovery.RecoveryStep;
-import dev.balsa.broker.cluster.recovery.Survivor;
-import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.peer.MaintenanceClient;
-import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.proto.v1.GetFeaturesRequest;
 import dev.balsa.proto.v1.GetFeaturesResponse;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
@@ -19,7 +13,6 @@ import dev.balsa.proto.v1.UpgradeFeaturesRequest;
 import dev.balsa.proto.v1.UpgradeFeaturesResponse;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -35,11 +28,7 @@ public final class MaintenanceService extends MaintenanceServiceGrpc.Maintenance
 
     @Override
     public void getFeatures(GetFeaturesRequest request, StreamObserver<GetFeaturesResponse> observer) {
-        serve(
-                observer,
-                MaintenanceServiceGrpc.getGetFeaturesMethod(),
-                request,
-                call -> api.describeFeatures(call).thenApply(MaintenanceService::features));
+        serve(observer, MaintenanceServiceGrpc.getGetFeaturesMethod(), request, call -> api.describeFeatures(call));
     }
 
     @Override
@@ -48,18 +37,12 @@ public final class MaintenanceService extends MaintenanceServiceGrpc.Maintenance
                 observer,
                 MaintenanceServiceGrpc.getUpgradeFeaturesMethod(),
                 request,
-                call -> api.upgradeFeatures(call, request.getLevel())
-                        .thenApply(_ -> UpgradeFeaturesResponse.getDefaultInstance()));
+                call -> api.upgradeFeatures(call, request));
     }
 
     @Override
     public void recoverCluster(RecoverClusterRequest request, StreamObserver<RecoverClusterResponse> observer) {
-        serve(
-                observer,
-                MaintenanceServiceGrpc.getRecoverClusterMethod(),
-                request,
-                call -> api.recover(call, request.getExecute(), Set.copyOf(request.getLostBrokersList()))
-                        .thenApply(MaintenanceService::response));
+        serve(observer, MaintenanceServiceGrpc.getRecoverClusterMethod(), request, call -> api.recover(call, request));
     }
 
     private <Q, R> void serve(
@@ -71,32 +54,5 @@ public final class MaintenanceService extends MaintenanceServiceGrpc.Maintenance
                                 error -> peers != null && Futures.cause(error) instanceof RedirectException redirect
                                         ? peers.forward(call, redirect.brokerId(), method, request)
                                         : CompletableFuture.failedFuture(error)));
-    }
-
-    private static GetFeaturesResponse features(MaintenanceApi.Features features) {
-        GetFeaturesResponse.Builder response = GetFeaturesResponse.newBuilder().setLevel(features.level());
-        for (BrokerRegistration broker : features.brokers()) {
-            response.addBrokersBuilder()
-                    .setBrokerId(broker.id())
-                    .setMinLevel(broker.features().min())
-                    .setMaxLevel(broker.features().max());
-        }
-        return response.build();
-    }
-
-    private static RecoverClusterResponse response(RecoveryOutcome.Progress progress) {
-        RecoverClusterResponse.Builder response = RecoverClusterResponse.newBuilder()
-                .setComplete(progress.complete())
-                .addAllUnreachableBrokers(progress.unreachableBrokers());
-        for (LostGroup group : progress.groups()) {
-            Survivor source = group.source();
-            response.addPartitionsBuilder()
-                    .setTarget(CommonMessages.target(group.partition()))
-                    .addAllLostVoters(group.lostVoters())
-                    .setSourceBroker(source == null ? -1 : source.id().brokerId())
-                    .setEndOffset(source == null ? 0 : source.recoverableOffset())
-                    .setBlockedBy(group.step() instanceof RecoveryStep.Blocked(String reason) ? reason : "");
-        }
-        return response.build();
     }
 }

@@ -2,18 +2,21 @@ package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
-import io.grpc.stub.StreamObserver;
+import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** Adapts {@link MetadataApi} to gRPC. */
-final class MetadataService extends MetadataServiceGrpc.MetadataServiceImplBase {
+final class MetadataService implements BindableService {
     private final BrokerIdentity identity;
     private final MetadataApi api;
     private final MetadataMessages messages;
@@ -25,14 +28,19 @@ final class MetadataService extends MetadataServiceGrpc.MetadataServiceImplBase 
     }
 
     @Override
-    public void getMetadata(GetMetadataRequest request, StreamObserver<GetMetadataResponse> observer) {
-        GrpcCall.serve(observer, call -> {
-            CompletableFuture<Map<String, Failure>> created = request.getAllowAutoTopicCreation()
-                    ? api.autoCreate(call, request.getTopicsList())
-                    : CompletableFuture.completedFuture(Map.of());
-            return created.thenCompose(failures -> Futures.attempt(() -> CompletableFuture.completedFuture(
-                    response(request, api.describe(call, request.getTopicsList()), failures))));
-        });
+    public ServerServiceDefinition bindService() {
+        return new ServiceBuilder(MetadataServiceGrpc.getServiceDescriptor(), identity)
+                .add(MetadataServiceGrpc.getGetMetadataMethod(), this::getMetadata)
+                .build();
+    }
+
+    private CompletableFuture<GetMetadataResponse> getMetadata(RequestContext call, GetMetadataRequest request)
+            throws FailureException {
+        CompletableFuture<Map<String, Failure>> created = request.getAllowAutoTopicCreation()
+                ? api.autoCreate(call, request.getTopicsList())
+                : CompletableFuture.completedFuture(Map.of());
+        return created.thenCompose(failures -> Futures.attempt(() -> CompletableFuture.completedFuture(
+                response(request, api.describe(call, request.getTopicsList()), failures))));
     }
 
     private GetMetadataResponse response(

@@ -1,6 +1,7 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.group.GroupOffset;
@@ -12,7 +13,6 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.peer.Forwarder;
-import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.peer.protocol.TransactionMessages;
 import dev.balsa.common.error.ErrorReason;
@@ -27,7 +27,8 @@ import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.ResetOffset;
 import dev.balsa.proto.v1.ResetOffsetsRequest;
 import dev.balsa.proto.v1.ResetOffsetsResponse;
-import io.grpc.stub.StreamObserver;
+import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -35,7 +36,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Adapts {@link OffsetApi} to gRPC, and forwards requests to the group's coordinator. */
-final class OffsetService extends OffsetServiceGrpc.OffsetServiceImplBase {
+final class OffsetService implements BindableService {
     private final BrokerIdentity identity;
     private final OffsetApi api;
     private final Forwarder forwarder;
@@ -47,18 +48,25 @@ final class OffsetService extends OffsetServiceGrpc.OffsetServiceImplBase {
     }
 
     @Override
-    public void commitOffsets(CommitOffsetsRequest request, StreamObserver<CommitOffsetsResponse> observer) {
-        GrpcCall.serve(observer, forwarder, OffsetServiceGrpc.getCommitOffsetsMethod(), request, call -> {
-            identity.checkCluster(request.getClusterId());
-            return commit(call, request).thenApply(errors -> {
-                CommitOffsetsResponse.Builder response = CommitOffsetsResponse.newBuilder();
-                for (int i = 0; i < request.getOffsetsCount(); i++) {
-                    var offset = response.addOffsetsBuilder()
-                            .setTarget(request.getOffsets(i).getTarget());
-                    errors.get(i).ifPresent(GrpcErrors.into(offset::setError));
-                }
-                return response.build();
-            });
+    public ServerServiceDefinition bindService() {
+        return new ServiceBuilder(OffsetServiceGrpc.getServiceDescriptor(), identity)
+                .add(OffsetServiceGrpc.getCommitOffsetsMethod(), forwarder, this::commitOffsets)
+                .add(OffsetServiceGrpc.getFetchOffsetsMethod(), forwarder, this::fetchOffsets)
+                .add(OffsetServiceGrpc.getResetOffsetsMethod(), forwarder, this::resetOffsets)
+                .add(OffsetServiceGrpc.getDeleteOffsetsMethod(), forwarder, this::deleteOffsets)
+                .build();
+    }
+
+    private CompletableFuture<CommitOffsetsResponse> commitOffsets(RequestContext call, CommitOffsetsRequest request)
+            throws FailureException {
+        return commit(call, request).thenApply(errors -> {
+            CommitOffsetsResponse.Builder response = CommitOffsetsResponse.newBuilder();
+            for (int i = 0; i < request.getOffsetsCount(); i++) {
+                var offset = response.addOffsetsBuilder()
+                        .setTarget(request.getOffsets(i).getTarget());
+                errors.get(i).ifPresent(GrpcErrors.into(offset::setError));
+            }
+            return response.build();
         });
     }
 
@@ -85,41 +93,30 @@ final class OffsetService extends OffsetServiceGrpc.OffsetServiceImplBase {
                 .thenAccept(_ -> {});
     }
 
-    @Override
-    public void fetchOffsets(FetchOffsetsRequest request, StreamObserver<FetchOffsetsResponse> observer) {
+    private CompletableFuture<FetchOffsetsResponse> fetchOffsets(RequestContext call, FetchOffsetsRequest request)
+            throws FailureException {
         List<PartitionId> partitions = CommonMessages.partitions(request.getPartitionsList());
-        GrpcCall.serve(
-                observer,
-                forwarder,
-                OffsetServiceGrpc.getFetchOffsetsMethod(),
-                request,
-                call -> api.fetch(call, request.getGroup(), partitions, request.getRequireStable())
-                        .thenApply(OffsetService::fetchResponse));
+        return api.fetch(call, request.getGroup(), partitions, request.getRequireStable())
+                .thenApply(OffsetService::fetchResponse);
     }
 
-    @Override
-    public void resetOffsets(ResetOffsetsRequest request, StreamObserver<ResetOffsetsResponse> observer) {
-        GrpcCall.serve(observer, forwarder, OffsetServiceGrpc.getResetOffsetsMethod(), request, call -> {
-            identity.checkCluster(request.getClusterId());
-            return api.reset(call, reset(request)).thenApply(OffsetService::resetResponse);
-        });
+    private CompletableFuture<ResetOffsetsResponse> resetOffsets(RequestContext call, ResetOffsetsRequest request)
+            throws FailureException {
+        return api.reset(call, reset(request)).thenApply(OffsetService::resetResponse);
     }
 
-    @Override
-    public void deleteOffsets(DeleteOffsetsRequest request, StreamObserver<DeleteOffsetsResponse> observer) {
-        GrpcCall.serve(observer, forwarder, OffsetServiceGrpc.getDeleteOffsetsMethod(), request, call -> {
-            identity.checkCluster(request.getClusterId());
-            List<PartitionId> partitions = CommonMessages.partitions(request.getPartitionsList());
-            return api.delete(call, request.getGroup(), partitions, request.getSerializedSize())
-                    .thenApply(errors -> {
-                        DeleteOffsetsResponse.Builder response = DeleteOffsetsResponse.newBuilder();
-                        for (int i = 0; i < errors.size(); i++) {
-                            var offset = response.addOffsetsBuilder().setTarget(request.getPartitions(i));
-                            errors.get(i).ifPresent(GrpcErrors.into(offset::setError));
-                        }
-                        return response.build();
-                    });
-        });
+    private CompletableFuture<DeleteOffsetsResponse> deleteOffsets(RequestContext call, DeleteOffsetsRequest request)
+            throws FailureException {
+        List<PartitionId> partitions = CommonMessages.partitions(request.getPartitionsList());
+        return api.delete(call, request.getGroup(), partitions, request.getSerializedSize())
+                .thenApply(errors -> {
+                    DeleteOffsetsResponse.Builder response = DeleteOffsetsResponse.newBuilder();
+                    for (int i = 0; i < errors.size(); i++) {
+                        var offset = response.addOffsetsBuilder().setTarget(request.getPartitions(i));
+                        errors.get(i).ifPresent(GrpcErrors.into(offset::setError));
+                    }
+                    return response.build();
+                });
     }
 
     private static FetchOffsetsResponse fetchResponse(List<OffsetApi.Fetched> offsets) {

@@ -1,10 +1,11 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.CommonMessages;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.peer.Forwarder;
-import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.proto.v1.DeleteRecordsRequest;
 import dev.balsa.proto.v1.DeleteRecordsResponse;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
@@ -12,11 +13,13 @@ import dev.balsa.proto.v1.ReassignPartitionRequest;
 import dev.balsa.proto.v1.ReassignPartitionResponse;
 import dev.balsa.proto.v1.TransferLeadershipRequest;
 import dev.balsa.proto.v1.TransferLeadershipResponse;
-import io.grpc.stub.StreamObserver;
+import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 
 /** Adapts the partition requests of {@link AdminApi} to gRPC, and forwards them to the leader or controller. */
-final class PartitionService extends PartitionServiceGrpc.PartitionServiceImplBase {
+final class PartitionService implements BindableService {
     private final BrokerIdentity identity;
     private final AdminApi api;
     private final MetadataMessages messages;
@@ -30,43 +33,40 @@ final class PartitionService extends PartitionServiceGrpc.PartitionServiceImplBa
     }
 
     @Override
-    public void transferLeadership(
-            TransferLeadershipRequest request, StreamObserver<TransferLeadershipResponse> observer) {
-        GrpcCall.serve(observer, forwarder, PartitionServiceGrpc.getTransferLeadershipMethod(), request, call -> {
-            identity.checkCluster(request.getClusterId());
-            OptionalInt toBroker = request.hasToBroker() ? OptionalInt.of(request.getToBroker()) : OptionalInt.empty();
-            return api.transferLeadership(call, CommonMessages.partition(request.getTarget()), toBroker)
-                    .thenApply(epoch -> TransferLeadershipResponse.newBuilder()
-                            .setLeaderEpoch(epoch)
-                            .build());
-        });
+    public ServerServiceDefinition bindService() {
+        return new ServiceBuilder(PartitionServiceGrpc.getServiceDescriptor(), identity)
+                .add(PartitionServiceGrpc.getTransferLeadershipMethod(), forwarder, this::transferLeadership)
+                .add(PartitionServiceGrpc.getDeleteRecordsMethod(), forwarder, this::deleteRecords)
+                .add(PartitionServiceGrpc.getReassignPartitionMethod(), forwarder, this::reassignPartition)
+                .build();
     }
 
-    @Override
-    public void deleteRecords(DeleteRecordsRequest request, StreamObserver<DeleteRecordsResponse> observer) {
-        GrpcCall.serve(observer, forwarder, PartitionServiceGrpc.getDeleteRecordsMethod(), request, call -> {
-            identity.checkCluster(request.getClusterId());
-            return api.deleteRecords(call, CommonMessages.partition(request.getTarget()), request.getBeforeOffset())
-                    .thenApply(offset -> DeleteRecordsResponse.newBuilder()
-                            .setLogStartOffset(offset)
-                            .build());
-        });
+    private CompletableFuture<TransferLeadershipResponse> transferLeadership(
+            RequestContext call, TransferLeadershipRequest request) {
+        OptionalInt toBroker = request.hasToBroker() ? OptionalInt.of(request.getToBroker()) : OptionalInt.empty();
+        return api.transferLeadership(call, CommonMessages.partition(request.getTarget()), toBroker)
+                .thenApply(epoch -> TransferLeadershipResponse.newBuilder()
+                        .setLeaderEpoch(epoch)
+                        .build());
     }
 
-    @Override
-    public void reassignPartition(
-            ReassignPartitionRequest request, StreamObserver<ReassignPartitionResponse> observer) {
-        GrpcCall.serve(observer, forwarder, PartitionServiceGrpc.getReassignPartitionMethod(), request, call -> {
-            identity.checkCluster(request.getClusterId());
-            var command = new ControllerCommand.ReassignPartition(
-                    request.getTarget().getTopic(),
-                    request.getTarget().getPartition(),
-                    request.getReplicasList(),
-                    request.getValidateOnly());
-            return api.reassignPartition(call, command)
-                    .thenApply(partition -> ReassignPartitionResponse.newBuilder()
-                            .setPartition(messages.partition(partition))
-                            .build());
-        });
+    private CompletableFuture<DeleteRecordsResponse> deleteRecords(RequestContext call, DeleteRecordsRequest request) {
+        return api.deleteRecords(call, CommonMessages.partition(request.getTarget()), request.getBeforeOffset())
+                .thenApply(offset -> DeleteRecordsResponse.newBuilder()
+                        .setLogStartOffset(offset)
+                        .build());
+    }
+
+    private CompletableFuture<ReassignPartitionResponse> reassignPartition(
+            RequestContext call, ReassignPartitionRequest request) {
+        var command = new ControllerCommand.ReassignPartition(
+                request.getTarget().getTopic(),
+                request.getTarget().getPartition(),
+                request.getReplicasList(),
+                request.getValidateOnly());
+        return api.reassignPartition(call, command)
+                .thenApply(partition -> ReassignPartitionResponse.newBuilder()
+                        .setPartition(messages.partition(partition))
+                        .build());
     }
 }

@@ -1,9 +1,9 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.controller.ControllerCommand;
-import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.proto.v1.AddPartitionsRequest;
 import dev.balsa.proto.v1.AddPartitionsResponse;
@@ -15,14 +15,13 @@ import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.DeleteTopicResponse;
 import dev.balsa.proto.v1.GetTopicRequest;
 import dev.balsa.proto.v1.GetTopicResponse;
-import dev.balsa.proto.v1.ListTopicsRequest;
-import dev.balsa.proto.v1.ListTopicsResponse;
 import dev.balsa.proto.v1.TopicServiceGrpc;
-import io.grpc.stub.StreamObserver;
+import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
 import java.util.concurrent.CompletableFuture;
 
 /** Adapts the topic requests of {@link AdminApi} to gRPC, and forwards them to the active controller. */
-final class TopicService extends TopicServiceGrpc.TopicServiceImplBase {
+final class TopicService implements BindableService {
     private final BrokerIdentity identity;
     private final AdminApi api;
     private final MetadataMessages messages;
@@ -36,105 +35,71 @@ final class TopicService extends TopicServiceGrpc.TopicServiceImplBase {
     }
 
     @Override
-    public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> observer) {
-        GrpcCall.serve(observer, call -> {
-            identity.checkCluster(request.getClusterId());
-            var command = new ControllerCommand.CreateTopic(
-                    request.getName(),
-                    request.getPartitions(),
-                    request.getReplicationFactor(),
-                    request.getConfigsMap(),
-                    request.getValidateOnly());
-            CompletableFuture<CreateTopicResponse> response = api.createTopic(call, command, !request.getNoWait())
-                    .thenApply(created -> CreateTopicResponse.newBuilder()
-                            .setTopic(messages.topic(created.topic()))
-                            .addAllWarnings(created.warnings())
-                            .putAllConfigs(created.topic().configs())
-                            .putAllDefaultConfigs(api.defaultConfigs(created.topic()))
-                            .build())
-                    .exceptionallyCompose(error -> forwarder.followRedirect(
-                            error, TopicServiceGrpc.getCreateTopicMethod(), request, call, call.timeoutNanos()));
-            return request.getNoWait() || request.getValidateOnly()
-                    ? response
-                    : response.thenCompose(
-                            created -> api.awaitTopic(request.getName()).thenApply(_ -> created));
-        });
+    public ServerServiceDefinition bindService() {
+        return new ServiceBuilder(TopicServiceGrpc.getServiceDescriptor(), identity)
+                .add(TopicServiceGrpc.getCreateTopicMethod(), this::createTopic)
+                .add(TopicServiceGrpc.getAddPartitionsMethod(), forwarder, this::addPartitions)
+                .add(TopicServiceGrpc.getAlterTopicMethod(), forwarder, this::alterTopic)
+                .add(TopicServiceGrpc.getDeleteTopicMethod(), forwarder, this::deleteTopic)
+                .add(TopicServiceGrpc.getGetTopicMethod(), forwarder, this::getTopic)
+                .add(TopicServiceGrpc.getListTopicsMethod(), forwarder, api::listTopics)
+                .build();
     }
 
-    @Override
-    public void addPartitions(AddPartitionsRequest request, StreamObserver<AddPartitionsResponse> observer) {
-        GrpcCall.serve(observer, forwarder, TopicServiceGrpc.getAddPartitionsMethod(), request, call -> {
-            identity.checkCluster(request.getClusterId());
-            var command = new ControllerCommand.AddPartitions(request.getName(), request.getPartitions());
-            return api.addPartitions(call, command, !request.getNoWait())
-                    .thenApply(topic -> AddPartitionsResponse.newBuilder()
-                            .setTopic(messages.topic(topic))
-                            .build());
-        });
+    private CompletableFuture<CreateTopicResponse> createTopic(RequestContext call, CreateTopicRequest request) {
+        var command = new ControllerCommand.CreateTopic(
+                request.getName(),
+                request.getPartitions(),
+                request.getReplicationFactor(),
+                request.getConfigsMap(),
+                request.getValidateOnly());
+        CompletableFuture<CreateTopicResponse> response = api.createTopic(call, command, !request.getNoWait())
+                .thenApply(created -> CreateTopicResponse.newBuilder()
+                        .setTopic(messages.topic(created.topic()))
+                        .addAllWarnings(created.warnings())
+                        .putAllConfigs(created.topic().configs())
+                        .putAllDefaultConfigs(api.defaultConfigs(created.topic()))
+                        .build())
+                .exceptionallyCompose(error -> forwarder.followRedirect(
+                        error, TopicServiceGrpc.getCreateTopicMethod(), request, call, call.timeoutNanos()));
+        return request.getNoWait() || request.getValidateOnly()
+                ? response
+                : response.thenCompose(
+                        created -> api.awaitTopic(request.getName()).thenApply(_ -> created));
     }
 
-    @Override
-    public void alterTopic(AlterTopicRequest request, StreamObserver<AlterTopicResponse> observer) {
-        GrpcCall.serve(observer, forwarder, TopicServiceGrpc.getAlterTopicMethod(), request, call -> {
-            identity.checkCluster(request.getClusterId());
-            var command = new ControllerCommand.AlterTopic(
-                    request.getName(),
-                    request.getSetConfigsMap(),
-                    request.getDeleteConfigsList(),
-                    request.getValidateOnly());
-            return api.alterTopic(call, command)
-                    .thenApply(topic -> AlterTopicResponse.newBuilder()
-                            .putAllConfigs(topic.configs())
-                            .putAllDefaultConfigs(api.defaultConfigs(topic))
-                            .build());
-        });
+    private CompletableFuture<AddPartitionsResponse> addPartitions(RequestContext call, AddPartitionsRequest request) {
+        var command = new ControllerCommand.AddPartitions(request.getName(), request.getPartitions());
+        return api.addPartitions(call, command, !request.getNoWait())
+                .thenApply(topic -> AddPartitionsResponse.newBuilder()
+                        .setTopic(messages.topic(topic))
+                        .build());
     }
 
-    @Override
-    public void deleteTopic(DeleteTopicRequest request, StreamObserver<DeleteTopicResponse> observer) {
-        GrpcCall.serve(observer, forwarder, TopicServiceGrpc.getDeleteTopicMethod(), request, call -> {
-            identity.checkCluster(request.getClusterId());
-            return api.deleteTopic(call, request.getName()).thenApply(_ -> DeleteTopicResponse.getDefaultInstance());
-        });
+    private CompletableFuture<AlterTopicResponse> alterTopic(RequestContext call, AlterTopicRequest request) {
+        var command = new ControllerCommand.AlterTopic(
+                request.getName(),
+                request.getSetConfigsMap(),
+                request.getDeleteConfigsList(),
+                request.getValidateOnly());
+        return api.alterTopic(call, command)
+                .thenApply(topic -> AlterTopicResponse.newBuilder()
+                        .putAllConfigs(topic.configs())
+                        .putAllDefaultConfigs(api.defaultConfigs(topic))
+                        .build());
     }
 
-    @Override
-    public void getTopic(GetTopicRequest request, StreamObserver<GetTopicResponse> observer) {
-        GrpcCall.serve(
-                observer,
-                forwarder,
-                TopicServiceGrpc.getGetTopicMethod(),
-                request,
-                call -> api.describeTopic(call, request.getName(), request.getAllowStale())
-                        .thenApply(topic -> GetTopicResponse.newBuilder()
-                                .setTopic(messages.topic(topic))
-                                .setReplicationFactor(topic.replicationFactor())
-                                .putAllConfigs(topic.configs())
-                                .putAllDefaultConfigs(api.defaultConfigs(topic))
-                                .build()));
+    private CompletableFuture<DeleteTopicResponse> deleteTopic(RequestContext call, DeleteTopicRequest request) {
+        return api.deleteTopic(call, request.getName()).thenApply(_ -> DeleteTopicResponse.getDefaultInstance());
     }
 
-    @Override
-    public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> observer) {
-        GrpcCall.serve(
-                observer,
-                forwarder,
-                TopicServiceGrpc.getListTopicsMethod(),
-                request,
-                call -> api.listTopics(
-                                call, request.getPageSize(), request.getPageToken(), request.getIncludeInternal())
-                        .thenApply(TopicService::page));
-    }
-
-    private static ListTopicsResponse page(AdminApi.TopicPage page) {
-        ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder().setNextPageToken(page.nextPageToken());
-        for (TopicImage topic : page.topics()) {
-            response.addTopicsBuilder()
-                    .setName(topic.name())
-                    .setTopicId(topic.id().toString())
-                    .setPartitions(topic.partitions().size())
-                    .setReplicationFactor(topic.replicationFactor());
-        }
-        return response.build();
+    private CompletableFuture<GetTopicResponse> getTopic(RequestContext call, GetTopicRequest request) {
+        return api.describeTopic(call, request.getName(), request.getAllowStale())
+                .thenApply(topic -> GetTopicResponse.newBuilder()
+                        .setTopic(messages.topic(topic))
+                        .setReplicationFactor(topic.replicationFactor())
+                        .putAllConfigs(topic.configs())
+                        .putAllDefaultConfigs(api.defaultConfigs(topic))
+                        .build());
     }
 }

@@ -1,6 +1,7 @@
 package dev.balsa.broker.grpc;
 
 import com.google.protobuf.MessageLite;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.transaction.TransactionWrite;
@@ -12,7 +13,6 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
-import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.broker.peer.protocol.TransactionMessages;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.CommitOffsetsRequest;

@@ -1,5 +1,6 @@
 package dev.balsa.broker.peer;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.fetch.FetchApi;
@@ -7,7 +8,6 @@ import dev.balsa.broker.api.fetch.FetchedRecords;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
-import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.proto.v1.FetchConsistency;

@@ -1,11 +1,10 @@
 package dev.balsa.broker.peer;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
-import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.api.group.Peers;
-import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.internal.v1.GetPositionsRequest;
 import dev.balsa.proto.internal.v1.Position;
@@ -13,12 +12,10 @@ import dev.balsa.proto.internal.v1.PositionQuery;
 import dev.balsa.proto.internal.v1.PositionServiceGrpc;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
-import dev.balsa.proto.v1.GroupListing;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.ListGroupsResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -57,17 +54,12 @@ public record PeerClient(BrokerChannels peers, BrokerChannels coordinators) impl
     }
 
     @Override
-    public CompletableFuture<GroupApi.Page> listGroups(
-            RequestContext client, int brokerId, GroupApi.ListQuery query, long timeoutNanos) {
-        ListGroupsRequest.Builder request = ListGroupsRequest.newBuilder()
-                .setPageSize(query.pageSize())
-                .setPageToken(query.pageToken())
-                .setNoForward(true);
-        query.states().forEach(state -> request.addStates(CommonMessages.state(state)));
+    public CompletableFuture<ListGroupsResponse> listGroups(
+            RequestContext client, int brokerId, ListGroupsRequest query, long timeoutNanos) {
+        ListGroupsRequest request = query.toBuilder().setNoForward(true).build();
         return coordinators
                 .onBehalfOf(client)
-                .call(brokerId, GroupServiceGrpc.getListGroupsMethod(), request.build(), timeoutNanos)
-                .thenApply(response -> page(response, query));
+                .call(brokerId, GroupServiceGrpc.getListGroupsMethod(), request, timeoutNanos);
     }
 
     @Override
@@ -78,22 +70,5 @@ public record PeerClient(BrokerChannels peers, BrokerChannels coordinators) impl
         return coordinators
                 .call(brokerId, MetadataServiceGrpc.getGetMetadataMethod(), request, timeoutNanos)
                 .thenApply(GetMetadataResponse::getMetadataVersion);
-    }
-
-    private static GroupApi.Page page(ListGroupsResponse response, GroupApi.ListQuery query) {
-        List<GroupApi.Listing> groups = new ArrayList<>();
-        for (GroupListing group : response.getGroupsList()) {
-            for (GroupApi.State state : query.states()) {
-                if (CommonMessages.state(state) == group.getState()) {
-                    groups.add(new GroupApi.Listing(
-                            group.getGroup(),
-                            state,
-                            group.getMembers(),
-                            group.getCoordinatorId(),
-                            group.getProtocolType()));
-                }
-            }
-        }
-        return new GroupApi.Page(groups, response.getUnreachablePartitionsList(), response.getNextPageToken());
     }
 }

@@ -1,8 +1,8 @@
 package dev.balsa.broker.peer;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.group.PartitionPositions;
-import dev.balsa.broker.peer.protocol.CommonMessages;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.peer.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.GetPositionsRequest;

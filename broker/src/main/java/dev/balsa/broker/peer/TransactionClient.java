@@ -1,7 +1,6 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.api.transaction.TransactionApi;
 import dev.balsa.broker.api.transaction.TransactionPeers;
 import dev.balsa.broker.api.transaction.UnfinishedTransactions;
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
@@ -20,6 +19,7 @@ import dev.balsa.proto.internal.v1.TransactionPeerServiceGrpc;
 import dev.balsa.proto.internal.v1.UnfinishedTransaction;
 import dev.balsa.proto.internal.v1.WriteMarkersRequest;
 import dev.balsa.proto.v1.ListTransactionsRequest;
+import dev.balsa.proto.v1.ListTransactionsResponse;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
 import dev.balsa.raft.RaftGroupId;
 import java.util.List;
@@ -103,15 +103,11 @@ public record TransactionClient(String clusterId, BrokerChannels peers, BrokerCh
     }
 
     @Override
-    public CompletableFuture<TransactionApi.Page> list(
-            RequestContext client, int brokerId, TransactionApi.ListQuery query, long timeoutNanos) {
-        ListTransactionsRequest.Builder request = ListTransactionsRequest.newBuilder()
-                .setStartAfter(query.startAfter())
-                .setNoForward(true);
-        query.states().forEach(state -> request.addStates(TransactionMessages.state(state)));
+    public CompletableFuture<ListTransactionsResponse> list(
+            RequestContext client, int brokerId, ListTransactionsRequest query, long timeoutNanos) {
+        ListTransactionsRequest request = query.toBuilder().setNoForward(true).build();
         return coordinators
                 .onBehalfOf(client)
-                .call(brokerId, TransactionServiceGrpc.getListTransactionsMethod(), request.build(), timeoutNanos)
-                .thenApply(TransactionMessages::page);
+                .call(brokerId, TransactionServiceGrpc.getListTransactionsMethod(), request, timeoutNanos);
     }
 }

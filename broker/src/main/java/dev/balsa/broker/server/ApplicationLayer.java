@@ -119,6 +119,7 @@ record ApplicationLayer(
                         settings.partition().maxBatchBytes(),
                         access),
                 new ClusterApi(
+                        context.identity().clusterId(),
                         control.health,
                         replication.host,
                         machines.replicas,

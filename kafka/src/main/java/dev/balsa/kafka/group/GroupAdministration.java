@@ -1,13 +1,12 @@
 package dev.balsa.kafka.group;
 
-import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
-import java.util.EnumSet;
+import dev.balsa.proto.v1.GroupListing;
+import dev.balsa.proto.v1.ListGroupsRequest;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -32,41 +31,44 @@ final class GroupAdministration {
 
     private static CompletableFuture<ListGroupsResponseData> list(
             KafkaRequest request, ListGroupsRequestData body, String pageToken, ListGroupsResponseData response) {
-        var query = new GroupApi.ListQuery(EnumSet.allOf(GroupApi.State.class), 0, pageToken);
-        return Futures.attempt(() -> request.api().groups().list(request, query, true))
-                .thenCompose(page -> {
-                    if (!page.unreachablePartitions().isEmpty()) {
-                        return CompletableFuture.completedFuture(
-                                new ListGroupsResponseData().setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));
-                    }
-                    page.groups().stream()
-                            .map(GroupAdministration::listed)
-                            .filter(group -> matches(body.statesFilter(), group.groupState())
-                                    && matches(body.typesFilter(), group.groupType()))
-                            .forEach(response.groups()::add);
-                    return page.nextPageToken().isEmpty()
-                            ? CompletableFuture.completedFuture(response)
-                            : list(request, body, page.nextPageToken(), response);
-                });
+        var query = ListGroupsRequest.newBuilder()
+                .setPageToken(pageToken)
+                .setNoForward(true)
+                .build();
+        return request.api().groups().list(request, query).thenCompose(page -> {
+            if (page.getUnreachablePartitionsCount() > 0) {
+                return CompletableFuture.completedFuture(
+                        new ListGroupsResponseData().setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));
+            }
+            page.getGroupsList().stream()
+                    .map(GroupAdministration::listed)
+                    .filter(group -> matches(body.statesFilter(), group.groupState())
+                            && matches(body.typesFilter(), group.groupType()))
+                    .forEach(response.groups()::add);
+            return page.getNextPageToken().isEmpty()
+                    ? CompletableFuture.completedFuture(response)
+                    : list(request, body, page.getNextPageToken(), response);
+        });
     }
 
-    private static ListedGroup listed(GroupApi.Listing listing) {
-        boolean isClassic = !listing.protocolType().isEmpty();
+    private static ListedGroup listed(GroupListing listing) {
+        boolean isClassic = !listing.getProtocolType().isEmpty();
         return new ListedGroup()
-                .setGroupId(listing.group())
-                .setProtocolType(isClassic ? listing.protocolType() : ClassicGroup.CONSUMER)
+                .setGroupId(listing.getGroup())
+                .setProtocolType(isClassic ? listing.getProtocolType() : ClassicGroup.CONSUMER)
                 .setGroupType((isClassic ? GroupType.CLASSIC : GroupType.CONSUMER)
                         .toString()
                         .toLowerCase(Locale.ROOT))
                 .setGroupState(
-                        state(listing.state(), isClassic ? GroupState.PREPARING_REBALANCE : GroupState.RECONCILING));
+                        state(listing.getState(), isClassic ? GroupState.PREPARING_REBALANCE : GroupState.RECONCILING));
     }
 
-    static String state(GroupApi.State state, GroupState whileRebalancing) {
+    static String state(dev.balsa.proto.v1.GroupState state, GroupState whileRebalancing) {
         return switch (state) {
-            case EMPTY -> GroupState.EMPTY.toString();
-            case STABLE -> GroupState.STABLE.toString();
-            case RECONCILING -> whileRebalancing.toString();
+            case GROUP_STATE_EMPTY -> GroupState.EMPTY.toString();
+            case GROUP_STATE_STABLE -> GroupState.STABLE.toString();
+            case GROUP_STATE_RECONCILING -> whileRebalancing.toString();
+            case GROUP_STATE_UNSPECIFIED, UNRECOGNIZED -> GroupState.UNKNOWN.toString();
         };
     }
 

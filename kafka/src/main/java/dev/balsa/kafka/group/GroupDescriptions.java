@@ -71,7 +71,7 @@ final class GroupDescriptions {
         var described = new DescribeGroupsResponseData.DescribedGroup()
                 .setGroupId(group.name())
                 .setGroupState(GroupAdministration.state(
-                        GroupApi.State.of(group),
+                        GroupApi.state(group),
                         isPreparing ? GroupState.PREPARING_REBALANCE : GroupState.COMPLETING_REBALANCE))
                 .setProtocolType(classic == null ? ClassicGroup.CONSUMER : classic.protocolType())
                 .setProtocolData(group.members().isEmpty() ? "" : group.assignor());
@@ -129,7 +129,7 @@ final class GroupDescriptions {
         }
         DescribedGroup described = new DescribedGroup()
                 .setGroupId(group.name())
-                .setGroupState(GroupAdministration.state(GroupApi.State.of(group), GroupState.RECONCILING))
+                .setGroupState(GroupAdministration.state(GroupApi.state(group), GroupState.RECONCILING))
                 .setGroupEpoch(Math.toIntExact(group.epoch()))
                 .setAssignmentEpoch(Math.toIntExact(group.epoch()))
                 .setAssignorName(group.assignor());

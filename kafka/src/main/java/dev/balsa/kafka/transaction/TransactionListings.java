@@ -1,15 +1,15 @@
 package dev.balsa.kafka.transaction;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.transaction.TransactionApi;
-import dev.balsa.broker.api.transaction.TransactionDescription;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
-import java.util.EnumSet;
+import dev.balsa.proto.v1.ListTransactionsRequest;
+import dev.balsa.proto.v1.TopicPartition;
+import dev.balsa.proto.v1.TransactionDescription;
+import dev.balsa.proto.v1.TransactionState;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,6 +25,14 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Lists and describes transactional ids for admin clients (KIP-664). */
 public final class TransactionListings {
+    private static final Map<TransactionState, String> NAMES = Map.of(
+            TransactionState.TRANSACTION_STATE_EMPTY, "Empty",
+            TransactionState.TRANSACTION_STATE_ONGOING, "Ongoing",
+            TransactionState.TRANSACTION_STATE_PREPARE_COMMIT, "PrepareCommit",
+            TransactionState.TRANSACTION_STATE_PREPARE_ABORT, "PrepareAbort",
+            TransactionState.TRANSACTION_STATE_COMPLETE_COMMIT, "CompleteCommit",
+            TransactionState.TRANSACTION_STATE_COMPLETE_ABORT, "CompleteAbort");
+
     private TransactionListings() {}
 
     public static List<ApiHandler<?>> all() {
@@ -68,69 +76,66 @@ public final class TransactionListings {
                         return result.setErrorCode(error.code());
                     }
                     Map<String, TopicData> topics = new TreeMap<>();
-                    for (PartitionId partition : found.partitions()) {
-                        topics.computeIfAbsent(partition.topic(), topic -> new TopicData().setTopic(topic))
+                    for (TopicPartition partition : found.getPartitionsList()) {
+                        topics.computeIfAbsent(partition.getTopic(), topic -> new TopicData().setTopic(topic))
                                 .partitions()
-                                .add(partition.partition());
+                                .add(partition.getPartition());
                     }
                     result.topics().addAll(topics.values());
-                    return result.setTransactionState(name(found.state()))
-                            .setTransactionTimeoutMs(found.timeoutMs())
-                            .setTransactionStartTimeMs(found.startedAtMs().orElse(-1))
-                            .setProducerId(found.producer().producerId())
-                            .setProducerEpoch(found.producer().epoch());
+                    return result.setTransactionState(name(found.getState()))
+                            .setTransactionTimeoutMs(found.getTransactionTimeoutMs())
+                            .setTransactionStartTimeMs(found.hasStartedAtMs() ? found.getStartedAtMs() : -1)
+                            .setProducerId(found.getProducerId())
+                            .setProducerEpoch((short) found.getProducerEpoch());
                 });
     }
 
     private static CompletableFuture<ListTransactionsResponseData> list(
             KafkaRequest request, ListTransactionsRequestData body) {
-        Set<TransactionDescription.State> states = EnumSet.allOf(TransactionDescription.State.class);
-        if (!body.stateFilters().isEmpty()) {
-            states.removeIf(state -> !body.stateFilters().contains(name(state)));
+        ListTransactionsRequest.Builder query =
+                ListTransactionsRequest.newBuilder().setNoForward(true);
+        NAMES.forEach((state, name) -> {
+            if (body.stateFilters().contains(name)) {
+                query.addStates(state);
+            }
+        });
+        if (!body.stateFilters().isEmpty() && query.getStatesCount() == 0) {
+            // No transaction has this state, whereas an empty filter would match all.
+            query.addStates(TransactionState.TRANSACTION_STATE_UNSPECIFIED);
         }
         return addPages(
-                request,
-                new TransactionApi.ListQuery(states, ""),
-                Set.copyOf(body.producerIdFilters()),
-                new ListTransactionsResponseData());
+                request, query.build(), Set.copyOf(body.producerIdFilters()), new ListTransactionsResponseData());
     }
 
     /** The client asks every broker, so each lists only the ids that it coordinates. */
     private static CompletableFuture<ListTransactionsResponseData> addPages(
             KafkaRequest request,
-            TransactionApi.ListQuery query,
+            ListTransactionsRequest query,
             Set<Long> producerIds,
             ListTransactionsResponseData response) {
-        return Futures.attempt(() -> request.api().transactions().list(request, query, true))
-                .thenCompose(page -> {
-                    for (TransactionDescription found : page.transactions()) {
-                        if (producerIds.isEmpty()
-                                || producerIds.contains(found.producer().producerId())) {
-                            response.transactionStates()
-                                    .add(new ListTransactionsResponseData.TransactionState()
-                                            .setTransactionalId(found.transactionalId())
-                                            .setProducerId(found.producer().producerId())
-                                            .setTransactionState(name(found.state())));
-                        }
-                    }
-                    return page.nextStartAfter().isEmpty()
-                            ? CompletableFuture.completedFuture(response)
-                            : addPages(
-                                    request,
-                                    new TransactionApi.ListQuery(query.states(), page.nextStartAfter()),
-                                    producerIds,
-                                    response);
-                });
+        return request.api().transactions().list(request, query).thenCompose(page -> {
+            for (TransactionDescription found : page.getTransactionsList()) {
+                if (producerIds.isEmpty() || producerIds.contains(found.getProducerId())) {
+                    response.transactionStates()
+                            .add(new ListTransactionsResponseData.TransactionState()
+                                    .setTransactionalId(found.getTransactionalId())
+                                    .setProducerId(found.getProducerId())
+                                    .setTransactionState(name(found.getState())));
+                }
+            }
+            return page.getNextStartAfter().isEmpty()
+                    ? CompletableFuture.completedFuture(response)
+                    : addPages(
+                            request,
+                            query.toBuilder()
+                                    .setStartAfter(page.getNextStartAfter())
+                                    .build(),
+                            producerIds,
+                            response);
+        });
     }
 
-    private static String name(TransactionDescription.State state) {
-        return switch (state) {
-            case EMPTY -> "Empty";
-            case ONGOING -> "Ongoing";
-            case PREPARE_COMMIT -> "PrepareCommit";
-            case PREPARE_ABORT -> "PrepareAbort";
-            case COMPLETE_COMMIT -> "CompleteCommit";
-            case COMPLETE_ABORT -> "CompleteAbort";
-        };
+    private static String name(TransactionState state) {
+        return NAMES.getOrDefault(state, "Unknown");
     }
 }

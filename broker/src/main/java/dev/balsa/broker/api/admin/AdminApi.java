@@ -23,6 +23,8 @@ import dev.balsa.broker.metadata.TopicOption;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.ListTopicsRequest;
+import dev.balsa.proto.v1.ListTopicsResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,11 +37,6 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class AdminApi {
     private static final int MAX_PAGE_SIZE = 1_000;
-    /**
-     * @param topics sorted by name
-     * @param nextPageToken empty on the last page
-     */
-    public record TopicPage(List<TopicImage> topics, String nextPageToken) {}
 
     private final ControllerRouter controller;
     private final MetadataSource metadata;
@@ -184,30 +181,34 @@ public final class AdminApi {
         return defaults.defaultsFor(topic.configs());
     }
 
-    /**
-     * @param pageSize capped at 1,000, which is also the default for 0
-     * @param pageToken {@link TopicPage#nextPageToken} of the previous page; empty for the first page
-     */
-    public CompletableFuture<TopicPage> listTopics(
-            RequestContext context, int pageSize, String pageToken, boolean includeInternal) {
-        int size = pageSize <= 0 ? MAX_PAGE_SIZE : Math.min(pageSize, MAX_PAGE_SIZE);
-        return Futures.attempt(() -> listTopics(accessControl.of(context), size, pageToken, includeInternal));
+    /** Lists the topics that the principal may describe, sorted by name. */
+    public CompletableFuture<ListTopicsResponse> listTopics(RequestContext context, ListTopicsRequest request) {
+        return Futures.attempt(() -> {
+            Access access = accessControl.of(context);
+            return controller.read(context.timeoutNanos()).thenApply(image -> page(access, image, request));
+        });
     }
 
-    private CompletableFuture<TopicPage> listTopics(
-            Access access, int size, String pageToken, boolean includeInternal) {
-        return controller.read(access.context().timeoutNanos()).thenApply(image -> {
-            // The token is the last name of the previous page, so paging is stable while topics change.
-            List<TopicImage> topics = image.topics().tailMap(pageToken, false).values().stream()
-                    .filter(topic -> includeInternal || !TopicName.isInternal(topic.name()))
-                    .filter(topic -> access.mayDescribeTopic(topic.name()))
-                    .limit(size + 1L)
-                    .toList();
-            return topics.size() <= size
-                    ? new TopicPage(topics, "")
-                    : new TopicPage(
-                            topics.subList(0, size), topics.get(size - 1).name());
-        });
+    private static ListTopicsResponse page(Access access, MetadataImage image, ListTopicsRequest request) {
+        int size = request.getPageSize() <= 0 ? MAX_PAGE_SIZE : Math.min(request.getPageSize(), MAX_PAGE_SIZE);
+        ListTopicsResponse.Builder page = ListTopicsResponse.newBuilder();
+        // The token is the last name of the previous page, so paging is stable while topics change.
+        for (TopicImage topic :
+                image.topics().tailMap(request.getPageToken(), false).values()) {
+            if ((request.getIncludeInternal() || !TopicName.isInternal(topic.name()))
+                    && access.mayDescribeTopic(topic.name())) {
+                if (page.getTopicsCount() == size) {
+                    return page.setNextPageToken(page.getTopics(size - 1).getName())
+                            .build();
+                }
+                page.addTopicsBuilder()
+                        .setName(topic.name())
+                        .setTopicId(topic.id().toString())
+                        .setPartitions(topic.partitions().size())
+                        .setReplicationFactor(topic.replicationFactor());
+            }
+        }
+        return page.build();
     }
 
     /** Records a partition's target assignment. The partition's leader moves the replicas afterwards. */

@@ -1,13 +1,14 @@
 package dev.balsa.broker.api.admin;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.HealthChecker;
-import dev.balsa.broker.cluster.health.PartitionHealth;
 import dev.balsa.broker.coordinator.CoordinatorRegistry;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
@@ -17,46 +18,30 @@ import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.StoreStats;
 import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.proto.v1.DataDirectoryStatus;
+import dev.balsa.proto.v1.DescribeReplicationRequest;
+import dev.balsa.proto.v1.DescribeReplicationResponse;
+import dev.balsa.proto.v1.GetClusterResponse;
+import dev.balsa.proto.v1.ListDataDirectoriesResponse;
+import dev.balsa.proto.v1.ListReplicasRequest;
+import dev.balsa.proto.v1.ListReplicasResponse;
+import dev.balsa.proto.v1.ReplicaStatus;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.raft.runtime.RaftHost;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Cluster health, and the status of this broker's replicas and disks. Any broker serves these, without a
  * controller.
  */
 public final class ClusterApi {
-    /**
-     * @param storedIndex the last index written to a segment
-     * @param highWatermark 0 for internal topics
-     */
-    public record Replica(
-            PartitionId partition,
-            RaftGroupId group,
-            RaftStatus raft,
-            long storedIndex,
-            long logStartOffset,
-            long highWatermark) {}
-    /**
-     * @param state the name of the log store's health state
-     * @param syncNanos the smoothed latency of journal syncs
-     * @param tornWriteTruncated whether recovery truncated a torn write at the last start
-     */
-    public record Directory(
-            Path path,
-            String state,
-            int replicas,
-            int corruptRanges,
-            StoreStats stats,
-            long syncNanos,
-            boolean tornWriteTruncated) {}
-
+    private final String clusterId;
     private final HealthChecker health;
     private final RaftHost host;
     private final Replicas replicas;
@@ -65,6 +50,7 @@ public final class ClusterApi {
     private final AccessControl accessControl;
 
     public ClusterApi(
+            String clusterId,
             HealthChecker health,
             RaftHost host,
             Replicas replicas,
@@ -72,6 +58,7 @@ public final class ClusterApi {
             LogDirectories logs,
             AccessControl accessControl) {
         this.accessControl = accessControl;
+        this.clusterId = clusterId;
         this.health = health;
         this.host = host;
         this.replicas = replicas;
@@ -84,25 +71,35 @@ public final class ClusterApi {
         return accessControl.ifAllowed(context, AclOperation.DESCRIBE, Resource.CLUSTER, () -> health.checkCluster());
     }
 
+    /** Summarizes {@link #checkHealth}. */
+    public CompletableFuture<GetClusterResponse> describe(RequestContext context) {
+        return checkHealth(context).thenApply(cluster -> HealthMessages.cluster(clusterId, cluster));
+    }
+
     /** See {@link HealthChecker#checkTopic}. */
-    public CompletableFuture<List<PartitionHealth>> describeReplication(RequestContext context, String topic) {
+    public CompletableFuture<DescribeReplicationResponse> describeReplication(
+            RequestContext context, DescribeReplicationRequest request) {
+        String topic = request.getTopic();
         return accessControl.ifAllowed(
                 context,
                 AclOperation.DESCRIBE,
                 topic.isEmpty() ? Resource.CLUSTER : Resource.topic(topic),
-                () -> health.checkTopic(topic));
+                () -> health.checkTopic(topic).thenApply(HealthMessages::replication));
     }
 
-    /** @param topic empty for all of this broker's replicas, including that of the metadata log */
-    public CompletableFuture<List<Replica>> listReplicas(RequestContext context, String topic) {
-        return accessControl.ifAllowed(context, AclOperation.DESCRIBE, Resource.CLUSTER, () -> listReplicas(topic));
+    /** Without a topic, lists all of this broker's replicas, including that of the metadata log. */
+    public CompletableFuture<ListReplicasResponse> listReplicas(RequestContext context, ListReplicasRequest request) {
+        return accessControl
+                .ifAllowed(context, AclOperation.DESCRIBE, Resource.CLUSTER, () -> listReplicas(request.getTopic()))
+                .thenApply(found ->
+                        ListReplicasResponse.newBuilder().addAllReplicas(found).build());
     }
 
-    private CompletableFuture<List<Replica>> listReplicas(String topic) {
+    private CompletableFuture<List<ReplicaStatus>> listReplicas(String topic) {
         List<RaftGroupId> ids = new ArrayList<>(List.of(RaftGroupId.METADATA));
         replicas.all().forEach(replica -> ids.add(replica.group()));
         coordinators.forEach(registry -> registry.all().forEach(coordinator -> ids.add(coordinator.id())));
-        List<CompletableFuture<Replica>> statuses = new ArrayList<>();
+        List<CompletableFuture<ReplicaStatus>> statuses = new ArrayList<>();
         for (RaftGroupId id : ids) {
             RaftGroup group = host.group(id);
             if (group != null
@@ -113,36 +110,58 @@ public final class ClusterApi {
         return Futures.all(statuses);
     }
 
-    public List<Directory> listDirectories(RequestContext context) throws FailureException {
+    public ListDataDirectoriesResponse listDirectories(RequestContext context) throws FailureException {
         accessControl.of(context).require(AclOperation.DESCRIBE, Resource.CLUSTER);
-        return logs.stores().stream().map(ClusterApi::directory).toList();
+        return ListDataDirectoriesResponse.newBuilder()
+                .addAllDirectories(
+                        logs.stores().stream().map(ClusterApi::directory).toList())
+                .build();
     }
 
     /** Runs on the group's event loop. */
-    private Replica status(RaftGroup group) {
+    private ReplicaStatus status(RaftGroup group) {
         GroupDescriptor descriptor = group.log().descriptor();
         PartitionReplica replica = replicas.find(descriptor.group());
         PartitionLog log = group.log() instanceof PartitionLog stored ? stored : null;
-        return new Replica(
-                new PartitionId(descriptor.topic(), descriptor.partition()),
-                descriptor.group(),
-                group.status(),
-                log == null ? 0 : log.storedIndex(),
-                log == null ? 0 : log.startOffset(),
-                replica == null ? 0 : replica.view().highWatermark());
+        RaftStatus raft = group.status();
+        return ReplicaStatus.newBuilder()
+                .setTarget(CommonMessages.target(new PartitionId(descriptor.topic(), descriptor.partition())))
+                .setGroupId(descriptor.group().value())
+                .setRole(raft.role().name())
+                .setTerm(raft.term())
+                .setLeaderId(
+                        raft.leader() == null
+                                ? LeaderAddress.UNKNOWN_ID
+                                : raft.leader().brokerId())
+                .setFirstIndex(raft.baseIndex() + 1)
+                .setLastIndex(raft.lastIndex())
+                .setDurableIndex(raft.durableIndex())
+                .setCommitIndex(raft.commitIndex())
+                .setStoredIndex(log == null ? 0 : log.storedIndex())
+                .setLogStartOffset(log == null ? 0 : log.startOffset())
+                .setHighWatermark(replica == null ? 0 : replica.view().highWatermark())
+                .build();
     }
 
-    private static Directory directory(JournaledLogStore store) {
+    private static DataDirectoryStatus directory(JournaledLogStore store) {
         int corruptRanges = store.corruptLogs().stream()
                 .mapToInt(log -> log.maintenance().corruption().size())
                 .sum();
-        return new Directory(
-                store.directory(),
-                store.health().name(),
-                store.groupCount(),
-                corruptRanges,
-                store.stats(),
-                store.syncNanos(),
-                store.recoveryReport().tornFrame());
+        StoreStats stats = store.stats();
+        return DataDirectoryStatus.newBuilder()
+                .setPath(store.directory().toString())
+                .setState(store.health().name())
+                .setReplicas(store.groupCount())
+                .setCorruptRanges(corruptRanges)
+                .setSyncs(stats.frames())
+                .setSyncMicros(TimeUnit.NANOSECONDS.toMicros(store.syncNanos()))
+                .setJournalBytes(stats.writtenBytes())
+                .setJournalBodyBytes(stats.bodyBytes())
+                .setJournalFill(stats.journalFill())
+                .setCheckpoints(stats.checkpoints())
+                .setScrubbedBytes(stats.scrubbedBytes())
+                .setScrubPasses(stats.scrubPasses())
+                .setTornWriteCut(store.recoveryReport().tornFrame())
+                .build();
     }
 }

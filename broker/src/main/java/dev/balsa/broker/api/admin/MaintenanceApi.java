@@ -1,20 +1,29 @@
 package dev.balsa.broker.api.admin;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
+import dev.balsa.broker.cluster.recovery.LostGroup;
 import dev.balsa.broker.cluster.recovery.RecoveryOutcome;
+import dev.balsa.broker.cluster.recovery.RecoveryStep;
+import dev.balsa.broker.cluster.recovery.Survivor;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
-import java.util.List;
+import dev.balsa.proto.v1.GetFeaturesResponse;
+import dev.balsa.proto.v1.RecoverClusterRequest;
+import dev.balsa.proto.v1.RecoverClusterResponse;
+import dev.balsa.proto.v1.UpgradeFeaturesRequest;
+import dev.balsa.proto.v1.UpgradeFeaturesResponse;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -23,8 +32,6 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class MaintenanceApi {
     private static final long CONTROLLER_TIMEOUT_MS = 5_000;
-    /** @param brokers all unfenced brokers, each with the levels it supports */
-    public record Features(int level, List<BrokerRegistration> brokers) {}
 
     private final ControllerRouter controller;
     private final ClusterRecovery recovery;
@@ -40,43 +47,42 @@ public final class MaintenanceApi {
     }
 
     /** Reads the cluster's feature level linearizably. */
-    public CompletableFuture<Features> describeFeatures(RequestContext context) {
+    public CompletableFuture<GetFeaturesResponse> describeFeatures(RequestContext context) {
         return accessControl.ifAllowed(
                 context,
                 AclOperation.DESCRIBE,
                 Resource.CLUSTER,
                 () -> controller
                         .read(context.timeoutNanos(CONTROLLER_TIMEOUT_MS))
-                        .thenApply(image -> new Features(
-                                image.featureLevel(),
-                                image.brokers().values().stream()
-                                        .filter(broker -> !image.fenced().contains(broker.replicaId()))
-                                        .toList())));
+                        .thenApply(MaintenanceApi::features));
     }
 
     /** Raises the cluster's feature level; see {@link ControllerCommand.RaiseFeatureLevel}. */
-    public CompletableFuture<?> upgradeFeatures(RequestContext context, int level) {
+    public CompletableFuture<UpgradeFeaturesResponse> upgradeFeatures(
+            RequestContext context, UpgradeFeaturesRequest request) {
         return accessControl.audited(
                 context,
                 "UpgradeFeatures",
                 AclOperation.ALTER,
                 Resource.CLUSTER,
-                () -> controller.submit(
-                        context,
-                        new ControllerCommand.RaiseFeatureLevel(level),
-                        context.timeoutNanos(CONTROLLER_TIMEOUT_MS)));
+                () -> controller
+                        .submit(
+                                context,
+                                new ControllerCommand.RaiseFeatureLevel(request.getLevel()),
+                                context.timeoutNanos(CONTROLLER_TIMEOUT_MS))
+                        .thenApply(_ -> UpgradeFeaturesResponse.getDefaultInstance()));
     }
 
     /** Runs one step of {@link ClusterRecovery#recover}, or redirects to a broker with newer metadata. */
-    public CompletableFuture<RecoveryOutcome.Progress> recover(
-            RequestContext context, boolean execute, Set<Integer> lostBrokers) {
+    public CompletableFuture<RecoverClusterResponse> recover(RequestContext context, RecoverClusterRequest request) {
+        Set<Integer> lostBrokers = Set.copyOf(request.getLostBrokersList());
         return accessControl.audited(
                 context,
                 "RecoverCluster",
                 AclOperation.ALTER,
                 Resource.CLUSTER,
-                () -> recovery.recover(execute, lostBrokers).thenCompose(outcome -> switch (outcome) {
-                    case RecoveryOutcome.Progress progress -> CompletableFuture.completedFuture(progress);
+                () -> recovery.recover(request.getExecute(), lostBrokers).thenCompose(outcome -> switch (outcome) {
+                    case RecoveryOutcome.Progress progress -> CompletableFuture.completedFuture(response(progress));
                     case RecoveryOutcome.Redirect redirect ->
                         CompletableFuture.failedFuture(redirect(redirect.brokerId()));
                 }));
@@ -86,5 +92,34 @@ public final class MaintenanceApi {
         String message = "broker " + brokerId + " has newer metadata; send the request there";
         return new RedirectException(Failure.of(ErrorReason.NO_LEADER, message)
                 .withLeader(new LeaderAddress(brokerId, lookup.endpoint(brokerId), 0)));
+    }
+
+    private static GetFeaturesResponse features(MetadataImage image) {
+        GetFeaturesResponse.Builder response = GetFeaturesResponse.newBuilder().setLevel(image.featureLevel());
+        for (BrokerRegistration broker : image.brokers().values()) {
+            if (!image.fenced().contains(broker.replicaId())) {
+                response.addBrokersBuilder()
+                        .setBrokerId(broker.id())
+                        .setMinLevel(broker.features().min())
+                        .setMaxLevel(broker.features().max());
+            }
+        }
+        return response.build();
+    }
+
+    private static RecoverClusterResponse response(RecoveryOutcome.Progress progress) {
+        RecoverClusterResponse.Builder response = RecoverClusterResponse.newBuilder()
+                .setComplete(progress.complete())
+                .addAllUnreachableBrokers(progress.unreachableBrokers());
+        for (LostGroup group : progress.groups()) {
+            Survivor source = group.source();
+            response.addPartitionsBuilder()
+                    .setTarget(CommonMessages.target(group.partition()))
+                    .addAllLostVoters(group.lostVoters())
+                    .setSourceBroker(source == null ? -1 : source.id().brokerId())
+                    .setEndOffset(source == null ? 0 : source.recoverableOffset())
+                    .setBlockedBy(group.step() instanceof RecoveryStep.Blocked(String reason) ? reason : "");
+        }
+        return response.build();
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.admin;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
@@ -14,19 +15,39 @@ import dev.balsa.broker.controller.PartitionMove;
 import dev.balsa.broker.controller.QuorumSurvey;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.ClusterMembership;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.AddControllerRequest;
+import dev.balsa.proto.v1.AddControllerResponse;
+import dev.balsa.proto.v1.CancelMovesResponse;
+import dev.balsa.proto.v1.ChangeReplicationFactorRequest;
+import dev.balsa.proto.v1.ChangeReplicationFactorResponse;
+import dev.balsa.proto.v1.CheckStopRequest;
+import dev.balsa.proto.v1.CheckStopResponse;
+import dev.balsa.proto.v1.DecommissionBrokerRequest;
+import dev.balsa.proto.v1.DecommissionBrokerResponse;
+import dev.balsa.proto.v1.DrainBrokerRequest;
+import dev.balsa.proto.v1.DrainBrokerResponse;
+import dev.balsa.proto.v1.GetMembershipRequest;
+import dev.balsa.proto.v1.GetMembershipResponse;
+import dev.balsa.proto.v1.MembershipStatus;
+import dev.balsa.proto.v1.RebalanceRequest;
+import dev.balsa.proto.v1.RebalanceResponse;
+import dev.balsa.proto.v1.RemoveControllerRequest;
+import dev.balsa.proto.v1.RemoveControllerResponse;
+import dev.balsa.proto.v1.UndrainBrokerRequest;
+import dev.balsa.proto.v1.UndrainBrokerResponse;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -35,35 +56,17 @@ import java.util.concurrent.TimeUnit;
 /**
  * Drains and decommissions brokers, changes controllers and moves replicas. Requests are served by the active
  * controller unless noted. A change completes when its goal is committed; {@code membership.proto} describes the
- * effects and errors. A throttle is in bytes per second: 0 for none, empty to keep the current one.
+ * effects and errors.
  */
 public final class MembershipApi {
-
     /** A health check that coincides with an election finds a quorum at risk, so such a finding is confirmed first. */
     private static final int CHECKS = 3;
 
     private static final long RECHECK_DELAY_MS = 300;
     private static final int MAX_BROKERS = 1_000;
 
-    /**
-     * The goals in force and the work that remains.
-     *
-     * @param controllers ids of the intended voters of the metadata log
-     * @param voters ids of its current voters
-     * @param down ids of the registered brokers that send no heartbeats
-     * @param replicationFactors by topic name, the factors that partitions have yet to reach
-     * @param moves those in progress, then the planned ones
-     * @param percentCopied for moves in progress, if requested: the share of the leader's Raft indexes that the slowest
-     *     new replica has reached
-     */
-    public record Status(
-            ClusterMembership goals,
-            List<Integer> controllers,
-            List<Integer> voters,
-            List<Integer> down,
-            Map<String, Integer> replicationFactors,
-            List<PartitionMove> moves,
-            Map<PartitionId, Integer> percentCopied) {}
+    /** Keeps a response below 3 MiB, even with the longest topic names. */
+    private static final int MAX_LISTED_MOVES = 5_000;
 
     private final ControllerRouter controller;
     private final HealthChecker health;
@@ -85,73 +88,95 @@ public final class MembershipApi {
         this.planner = planner;
     }
 
-    /** @param includeProgress fill in {@link Status#percentCopied}, which takes a health check */
-    public CompletableFuture<Status> describe(RequestContext context, boolean includeProgress) {
-        return accessControl.ifAllowed(
-                context,
-                AclOperation.DESCRIBE,
-                Resource.CLUSTER,
-                () -> submit(context, new MembershipRequest.Describe(), QuorumSurvey.NONE, false)
-                        .thenCompose(result -> includeProgress
-                                ? health.checkCluster()
-                                        .thenApplyAsync(cluster -> status(result, cluster.partitions()), planner)
-                                : status(result)));
+    public CompletableFuture<GetMembershipResponse> describe(RequestContext context, GetMembershipRequest request) {
+        return accessControl
+                .ifAllowed(
+                        context,
+                        AclOperation.DESCRIBE,
+                        Resource.CLUSTER,
+                        () -> submit(context, new MembershipRequest.Describe(), QuorumSurvey.NONE, false))
+                .thenCompose(result -> request.getIncludeProgress()
+                        ? health.checkCluster().thenApplyAsync(cluster -> status(result, cluster.partitions()), planner)
+                        : status(result))
+                .thenApply(status ->
+                        GetMembershipResponse.newBuilder().setStatus(status).build());
     }
 
     /** Returns the Raft groups that would have no quorum if these brokers stopped now. Served by any broker. */
-    public CompletableFuture<List<PartitionId>> checkStop(RequestContext context, List<Integer> brokers)
-            throws FailureException {
-        accessControl.of(context).require(AclOperation.DESCRIBE, Resource.CLUSTER);
-        Failures.checkRange("the number of brokers", brokers.size(), 1, MAX_BROKERS);
-        return checkStop(Set.copyOf(brokers), CHECKS);
+    public CompletableFuture<CheckStopResponse> checkStop(RequestContext context, CheckStopRequest request) {
+        return Futures.attempt(() -> {
+            accessControl.of(context).require(AclOperation.DESCRIBE, Resource.CLUSTER);
+            Failures.checkRange("the number of brokers", request.getBrokerIdsCount(), 1, MAX_BROKERS);
+            return checkStop(Set.copyOf(request.getBrokerIdsList()), CHECKS)
+                    .thenApply(atRisk -> CheckStopResponse.newBuilder()
+                            .addAllAtRisk(
+                                    atRisk.stream().map(CommonMessages::target).toList())
+                            .build());
+        });
     }
 
-    /** @param force also if stopping the broker would cost a quorum */
-    public CompletableFuture<Status> drain(RequestContext context, int brokerId, boolean force) {
-        return checked(context, new MembershipRequest.Drain(brokerId, force), false);
+    public CompletableFuture<DrainBrokerResponse> drain(RequestContext context, DrainBrokerRequest request) {
+        return checked(context, new MembershipRequest.Drain(request.getBrokerId(), request.getForce()), false)
+                .thenApply(status ->
+                        DrainBrokerResponse.newBuilder().setStatus(status).build());
     }
 
     /** Ends a drain or a decommission. */
-    public CompletableFuture<Status> undrain(RequestContext context, int brokerId) {
-        return accessControl.audited(
-                context,
-                "Undrain",
-                AclOperation.ALTER,
-                Resource.CLUSTER,
-                () -> submit(context, new MembershipRequest.Undrain(brokerId), QuorumSurvey.NONE, false)
-                        .thenCompose(this::status));
+    public CompletableFuture<UndrainBrokerResponse> undrain(RequestContext context, UndrainBrokerRequest request) {
+        return unchecked(context, "Undrain", new MembershipRequest.Undrain(request.getBrokerId()))
+                .thenApply(status ->
+                        UndrainBrokerResponse.newBuilder().setStatus(status).build());
     }
 
-    public CompletableFuture<Status> decommission(
-            RequestContext context, int brokerId, OptionalLong throttle, boolean validateOnly) {
-        return checked(context, new MembershipRequest.Decommission(brokerId, throttle), validateOnly);
+    public CompletableFuture<DecommissionBrokerResponse> decommission(
+            RequestContext context, DecommissionBrokerRequest request) {
+        OptionalLong throttle =
+                CommonMessages.optional(request.hasThrottleBytesPerSecond(), request.getThrottleBytesPerSecond());
+        var change = new MembershipRequest.Decommission(request.getBrokerId(), throttle);
+        return checked(context, change, request.getValidateOnly())
+                .thenApply(status -> DecommissionBrokerResponse.newBuilder()
+                        .setStatus(status)
+                        .build());
     }
 
-    public CompletableFuture<Status> addController(RequestContext context, int brokerId) {
-        return checked(context, new MembershipRequest.AddController(brokerId), false);
+    public CompletableFuture<AddControllerResponse> addController(
+            RequestContext context, AddControllerRequest request) {
+        return checked(context, new MembershipRequest.AddController(request.getBrokerId()), false)
+                .thenApply(status ->
+                        AddControllerResponse.newBuilder().setStatus(status).build());
     }
 
-    public CompletableFuture<Status> removeController(RequestContext context, int brokerId) {
-        return checked(context, new MembershipRequest.RemoveController(brokerId), false);
+    public CompletableFuture<RemoveControllerResponse> removeController(
+            RequestContext context, RemoveControllerRequest request) {
+        return checked(context, new MembershipRequest.RemoveController(request.getBrokerId()), false)
+                .thenApply(status ->
+                        RemoveControllerResponse.newBuilder().setStatus(status).build());
     }
 
-    public CompletableFuture<Status> rebalance(RequestContext context, OptionalLong throttle, boolean validateOnly) {
-        return checked(context, new MembershipRequest.Rebalance(throttle), validateOnly);
+    public CompletableFuture<RebalanceResponse> rebalance(RequestContext context, RebalanceRequest request) {
+        OptionalLong throttle =
+                CommonMessages.optional(request.hasThrottleBytesPerSecond(), request.getThrottleBytesPerSecond());
+        return checked(context, new MembershipRequest.Rebalance(throttle), request.getValidateOnly())
+                .thenApply(status ->
+                        RebalanceResponse.newBuilder().setStatus(status).build());
     }
 
-    public CompletableFuture<Status> changeReplicationFactor(
-            RequestContext context, String topic, int factor, OptionalLong throttle, boolean validateOnly) {
-        return checked(context, new MembershipRequest.ChangeReplicationFactor(topic, factor, throttle), validateOnly);
+    public CompletableFuture<ChangeReplicationFactorResponse> changeReplicationFactor(
+            RequestContext context, ChangeReplicationFactorRequest request) {
+        OptionalLong throttle =
+                CommonMessages.optional(request.hasThrottleBytesPerSecond(), request.getThrottleBytesPerSecond());
+        var change = new MembershipRequest.ChangeReplicationFactor(
+                request.getTopic(), request.getReplicationFactor(), throttle);
+        return checked(context, change, request.getValidateOnly())
+                .thenApply(status -> ChangeReplicationFactorResponse.newBuilder()
+                        .setStatus(status)
+                        .build());
     }
 
-    public CompletableFuture<Status> cancelMoves(RequestContext context) {
-        return accessControl.audited(
-                context,
-                "CancelMoves",
-                AclOperation.ALTER,
-                Resource.CLUSTER,
-                () -> submit(context, new MembershipRequest.CancelMoves(), QuorumSurvey.NONE, false)
-                        .thenCompose(this::status));
+    public CompletableFuture<CancelMovesResponse> cancelMoves(RequestContext context) {
+        return unchecked(context, "CancelMoves", new MembershipRequest.CancelMoves())
+                .thenApply(status ->
+                        CancelMovesResponse.newBuilder().setStatus(status).build());
     }
 
     private CompletableFuture<List<PartitionId>> checkStop(Set<Integer> brokers, int checks) {
@@ -168,7 +193,19 @@ public final class MembershipApi {
         });
     }
 
-    private CompletableFuture<Status> checked(RequestContext context, MembershipRequest request, boolean validateOnly) {
+    /** Submits a change that cannot cost a quorum. */
+    private CompletableFuture<MembershipStatus> unchecked(
+            RequestContext context, String action, MembershipRequest request) {
+        return accessControl.audited(
+                context,
+                action,
+                AclOperation.ALTER,
+                Resource.CLUSTER,
+                () -> submit(context, request, QuorumSurvey.NONE, false).thenCompose(this::status));
+    }
+
+    private CompletableFuture<MembershipStatus> checked(
+            RequestContext context, MembershipRequest request, boolean validateOnly) {
         // The read redirects before a broker that is not the active controller spends a health check.
         return accessControl
                 .audited(
@@ -217,30 +254,40 @@ public final class MembershipApi {
         return due;
     }
 
-    private CompletableFuture<Status> status(CommandResult.MembershipChanged result) {
+    private CompletableFuture<MembershipStatus> status(CommandResult.MembershipChanged result) {
         return CompletableFuture.supplyAsync(() -> status(result, List.of()), planner);
     }
 
-    private Status status(CommandResult.MembershipChanged result, List<PartitionHealth> partitions) {
+    private MembershipStatus status(CommandResult.MembershipChanged result, List<PartitionHealth> partitions) {
         MetadataImage image = result.image();
-        Map<String, Integer> factors = new TreeMap<>();
-        image.membership()
-                .resizing()
-                .forEach((id, factor) ->
-                        Optional.ofNullable(image.topic(id)).ifPresent(topic -> factors.put(topic.name(), factor)));
+        ClusterMembership goals = image.membership();
+        List<PartitionMove> moves = result.remainingMoves();
+        MembershipStatus.Builder status = MembershipStatus.newBuilder()
+                .addAllControllers(result.controllers())
+                .addAllControllerVoters(controller.voters())
+                .addAllDrainedBrokers(goals.brokersIn(BrokerState.DRAINED))
+                .addAllDecommissioningBrokers(goals.brokersIn(BrokerState.DECOMMISSIONING))
+                .setRebalancing(goals.rebalancing())
+                .setThrottleBytesPerSecond(goals.throttleBytesPerSecond())
+                .setRemainingMoves(moves.size());
+        image.brokers().keySet().stream()
+                .filter(id -> !result.alive().contains(id))
+                .forEach(status::addDownBrokers);
+        goals.resizing()
+                .forEach((id, factor) -> Optional.ofNullable(image.topic(id))
+                        .ifPresent(topic -> status.putReplicationFactors(topic.name(), factor)));
         Map<PartitionId, Integer> percentCopied = new HashMap<>();
         for (PartitionHealth partition : partitions) {
             partition.percentCopied().ifPresent(percent -> percentCopied.put(partition.id(), percent));
         }
-        return new Status(
-                image.membership(),
-                result.controllers(),
-                controller.voters(),
-                image.brokers().keySet().stream()
-                        .filter(id -> !result.alive().contains(id))
-                        .toList(),
-                factors,
-                result.remainingMoves(),
-                percentCopied);
+        for (PartitionMove move : moves.subList(0, Math.min(moves.size(), MAX_LISTED_MOVES))) {
+            status.addMovesBuilder()
+                    .setTarget(CommonMessages.target(move.partition()))
+                    .addAllReplicas(move.from())
+                    .addAllTargetReplicas(move.to())
+                    .setStarted(move.started())
+                    .setPercentCopied(percentCopied.getOrDefault(move.partition(), -1));
+        }
+        return status.build();
     }
 }

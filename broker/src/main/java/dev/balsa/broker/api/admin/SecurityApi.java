@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.admin;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.Access;
@@ -8,6 +9,7 @@ import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.SecurityRequest;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclFilter;
@@ -19,9 +21,25 @@ import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.security.access.SecurityImage;
+import dev.balsa.proto.v1.CreateAclsRequest;
+import dev.balsa.proto.v1.CreateAclsResponse;
+import dev.balsa.proto.v1.DeleteAclsRequest;
+import dev.balsa.proto.v1.DeleteAclsResponse;
+import dev.balsa.proto.v1.DeleteUserRequest;
+import dev.balsa.proto.v1.DeleteUserResponse;
+import dev.balsa.proto.v1.GetPrincipalResponse;
+import dev.balsa.proto.v1.ListAclsRequest;
+import dev.balsa.proto.v1.ListAclsResponse;
+import dev.balsa.proto.v1.ListQuotasResponse;
+import dev.balsa.proto.v1.ListUsersResponse;
+import dev.balsa.proto.v1.QuotaEntry;
+import dev.balsa.proto.v1.SetQuotaRequest;
+import dev.balsa.proto.v1.SetQuotaResponse;
+import dev.balsa.proto.v1.SetUserRequest;
+import dev.balsa.proto.v1.SetUserResponse;
+import dev.balsa.proto.v1.UserListing;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -35,9 +53,6 @@ import java.util.function.Supplier;
  */
 public final class SecurityApi {
     private static final int PAGE_SIZE = 1_000;
-
-    /** @param nextPageToken empty on the last page */
-    public record AclPage(List<Acl> acls, String nextPageToken) {}
 
     private final ControllerRouter controller;
     private final MetadataPropagation propagation;
@@ -62,41 +77,57 @@ public final class SecurityApi {
         this.executor = executor;
     }
 
+    /** Returns the caller's identity. Any broker serves this request, and it needs no right. */
+    public GetPrincipalResponse describePrincipal(RequestContext context) throws FailureException {
+        return GetPrincipalResponse.newBuilder()
+                .setPrincipal(context.principal().name())
+                .setRestricted(accessControl.of(context).isRestricted())
+                .build();
+    }
+
     /** Creates a user or replaces its password, for all SCRAM mechanisms. */
-    public CompletableFuture<?> setUser(RequestContext context, String name, String password) {
+    public CompletableFuture<SetUserResponse> setUser(RequestContext context, SetUserRequest request) {
         // The read redirects before a broker that is not the active controller hashes the password.
         return read(context, AclOperation.ALTER)
                 .thenComposeAsync(
-                        _ -> Futures.attempt(() -> change(
-                                context,
-                                "SetUser",
-                                AclOperation.ALTER,
-                                new SecurityRequest.AlterUser(
-                                        name, ScramCredential.ofPassword(password, salts), Set.of()))),
-                        executor);
-    }
-
-    /** Removes and then sets single credentials of a user, which exists as long as it has any. */
-    public CompletableFuture<?> alterCredentials(
-            RequestContext context, String name, List<ScramCredential> set, Set<ScramMechanism> remove) {
-        return change(
-                context, "AlterCredentials", AclOperation.ALTER, new SecurityRequest.AlterUser(name, set, remove));
+                        _ -> Futures.attempt(() -> {
+                            List<ScramCredential> credentials =
+                                    ScramCredential.ofPassword(request.getPassword(), salts);
+                            var change = new SecurityRequest.AlterUser(request.getName(), credentials, Set.of());
+                            return change(context, "SetUser", AclOperation.ALTER, change);
+                        }),
+                        executor)
+                .thenApply(_ -> SetUserResponse.getDefaultInstance());
     }
 
     /**
      * Deletes a user's credentials, but not the ACLs or the quota of its principal. Fails with {@code UNKNOWN_USER}.
      */
-    public CompletableFuture<?> deleteUser(RequestContext context, String name) {
-        return change(
-                context,
-                "DeleteUser",
-                AclOperation.ALTER,
-                new SecurityRequest.AlterUser(name, List.of(), EnumSet.allOf(ScramMechanism.class)));
+    public CompletableFuture<DeleteUserResponse> deleteUser(RequestContext context, DeleteUserRequest request) {
+        var change = new SecurityRequest.AlterUser(request.getName(), List.of(), EnumSet.allOf(ScramMechanism.class));
+        return change(context, "DeleteUser", AclOperation.ALTER, change)
+                .thenApply(_ -> DeleteUserResponse.getDefaultInstance());
     }
 
-    /** Returns the users, sorted by name. A front end must not send their salts or keys. */
-    public CompletableFuture<List<ScramUser>> listUsers(RequestContext context) {
-        return read(context, AclOperation.DESCRIBE).thenApply(SecurityImage::users);
+    /** Returns the users, sorted by name. */
+    public CompletableFuture<ListUsersResponse> listUsers(RequestContext context) {
+        return read(context, AclOperation.DESCRIBE).thenApply(security -> {
+            ListUsersResponse.Builder response = ListUsersResponse.newBuilder();
+            for (ScramUser user : security.users()) {
+                UserListing.Builder listing = response.addUsersBuilder().setName(user.name());
+                user.credentials()
+                        .forEach(credential ->
+                                listing.addMechanisms(credential.mechanism().saslName()));
+            }
+            return response.build();
+        });
+    }
+
+    public CompletableFuture<CreateAclsResponse> createAcls(RequestContext context, CreateAclsRequest request) {
+        return Futures.attempt(() -> createAcls(context, AclMessages.acls(request.getAclsList())))
+                .thenApply(created -> CreateAclsResponse.newBuilder()
+                        .addAllCreated(AclMessages.messages(created))
+                        .build());
     }
 
     /** Adds 1 to 1,000 ACLs atomically, and returns those that did not exist. */
@@ -106,13 +137,20 @@ public final class SecurityApi {
     }
 
     /** Removes the ACLs that match any filter atomically, and returns them. Fails if there are more than 1,000. */
-    public CompletableFuture<List<Acl>> deleteAcls(RequestContext context, List<AclFilter> filters) {
+    public CompletableFuture<DeleteAclsResponse> deleteAcls(RequestContext context, DeleteAclsRequest request) {
+        return Futures.attempt(() -> deleteAcls(context, AclMessages.filters(request.getFiltersList())))
+                .thenApply(deleted -> DeleteAclsResponse.newBuilder()
+                        .addAllDeleted(AclMessages.messages(deleted))
+                        .build());
+    }
+
+    private CompletableFuture<List<Acl>> deleteAcls(RequestContext context, List<AclFilter> filters) {
         return change(context, "DeleteAcl", AclOperation.ALTER, new SecurityRequest.DeleteAcls(filters))
                 .thenApply(SecurityApi::acls);
     }
 
     /**
-     * Like {@link #deleteAcls(RequestContext, List)}, for the filters of another protocol. It misses ACLs that are
+     * Like {@link #deleteAcls}, for the filters of another protocol. It misses ACLs that are
      * created meanwhile.
      */
     public CompletableFuture<List<Acl>> deleteMatchingAcls(RequestContext context, Predicate<Acl> isMatch) {
@@ -139,33 +177,47 @@ public final class SecurityApi {
                         executor);
     }
 
-    /** @param pageToken {@link AclPage#nextPageToken} of the previous page; empty for the first page */
-    public CompletableFuture<AclPage> listAcls(RequestContext context, AclFilter filter, String pageToken) {
-        return listAcls(context, filter).thenApply(all -> {
-            List<Acl> page = all.stream()
-                    .dropWhile(acl -> acl.key().compareTo(pageToken) <= 0)
-                    .limit(PAGE_SIZE)
-                    .toList();
-            return new AclPage(
-                    page,
-                    page.isEmpty() || page.getLast().equals(all.getLast())
-                            ? ""
-                            : page.getLast().key());
-        });
+    /** Returns one page of the matching ACLs. */
+    public CompletableFuture<ListAclsResponse> listAcls(RequestContext context, ListAclsRequest request) {
+        return Futures.attempt(() -> listAcls(context, AclMessages.filter(request.getFilter())))
+                .thenApply(all -> {
+                    List<Acl> page = all.stream()
+                            .dropWhile(acl -> acl.key().compareTo(request.getPageToken()) <= 0)
+                            .limit(PAGE_SIZE)
+                            .toList();
+                    boolean isLast = page.isEmpty() || page.getLast().equals(all.getLast());
+                    return ListAclsResponse.newBuilder()
+                            .addAllAcls(AclMessages.messages(page))
+                            .setNextPageToken(isLast ? "" : page.getLast().key())
+                            .build();
+                });
     }
 
     /** Sets the rates that are given, in bytes per second; 0 removes a rate. */
-    public CompletableFuture<?> setQuota(
-            RequestContext context, String principal, OptionalLong produceRate, OptionalLong fetchRate) {
-        return change(
-                context,
-                "SetQuota",
-                AclOperation.ALTER_CONFIGS,
-                new SecurityRequest.SetQuota(principal, produceRate, fetchRate));
+    public CompletableFuture<SetQuotaResponse> setQuota(RequestContext context, SetQuotaRequest request) {
+        QuotaEntry quota = request.getQuota();
+        var change = new SecurityRequest.SetQuota(
+                quota.getPrincipal(),
+                CommonMessages.optional(quota.hasProduceBytesPerSecond(), quota.getProduceBytesPerSecond()),
+                CommonMessages.optional(quota.hasFetchBytesPerSecond(), quota.getFetchBytesPerSecond()));
+        return change(context, "SetQuota", AclOperation.ALTER_CONFIGS, change)
+                .thenApply(_ -> SetQuotaResponse.getDefaultInstance());
     }
 
-    public CompletableFuture<List<Quota>> listQuotas(RequestContext context) {
-        return read(context, AclOperation.DESCRIBE_CONFIGS).thenApply(SecurityImage::quotas);
+    public CompletableFuture<ListQuotasResponse> listQuotas(RequestContext context) {
+        return read(context, AclOperation.DESCRIBE_CONFIGS).thenApply(security -> {
+            ListQuotasResponse.Builder response = ListQuotasResponse.newBuilder();
+            for (Quota quota : security.quotas()) {
+                QuotaEntry.Builder entry = response.addQuotasBuilder().setPrincipal(quota.principal());
+                if (quota.produceBytesPerSecond() > 0) {
+                    entry.setProduceBytesPerSecond(quota.produceBytesPerSecond());
+                }
+                if (quota.fetchBytesPerSecond() > 0) {
+                    entry.setFetchBytesPerSecond(quota.fetchBytesPerSecond());
+                }
+            }
+            return response.build();
+        });
     }
 
     private CompletableFuture<SecurityImage> read(RequestContext context, AclOperation operation) {

@@ -21,6 +21,10 @@ import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.GroupListing;
+import dev.balsa.proto.v1.GroupState;
+import dev.balsa.proto.v1.ListGroupsRequest;
+import dev.balsa.proto.v1.ListGroupsResponse;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,19 +50,6 @@ public final class GroupApi {
     private static final int MAX_WAIT_MS = 30_000;
     private static final int MAX_PAGE_SIZE = 1_000;
     private static final int MAX_CAUSE_CHARS = 249;
-    /** Whether a group has members, and whether they all own their target assignment. */
-    public enum State {
-        EMPTY,
-        STABLE,
-        RECONCILING;
-
-        public static State of(Group group) {
-            if (group.members().isEmpty()) {
-                return EMPTY;
-            }
-            return group.isReconciled() ? STABLE : RECONCILING;
-        }
-    }
 
     /** @param sinceHeartbeatMs the time since each member's last heartbeat, by member id */
     public record Description(Group group, LeaderAddress coordinator, Map<String, Long> sinceHeartbeatMs) {
@@ -71,26 +62,6 @@ public final class GroupApi {
             return members;
         }
     }
-
-    /**
-     * @param states the states to include
-     * @param pageSize capped at 1,000, which is also the default for 0
-     * @param pageToken {@link Page#nextPageToken} of the previous page; empty for the first page
-     */
-    public record ListQuery(Set<State> states, int pageSize, String pageToken) {
-        public ListQuery {
-            pageSize = pageSize <= 0 ? MAX_PAGE_SIZE : Math.min(pageSize, MAX_PAGE_SIZE);
-        }
-    }
-
-    /** @param protocolType empty unless the group is a classic one */
-    public record Listing(String group, State state, int members, int coordinatorId, String protocolType) {}
-    /**
-     * @param groups sorted by name
-     * @param unreachablePartitions partitions of the group topic whose groups are missing from this page
-     * @param nextPageToken empty on the last page
-     */
-    public record Page(List<Listing> groups, List<Integer> unreachablePartitions, String nextPageToken) {}
 
     private final GroupRouter router;
     private final KnownTopics topics;
@@ -105,6 +76,14 @@ public final class GroupApi {
         this.topics = topics;
         this.peers = peers;
         this.clock = clock;
+    }
+
+    /** Whether a group has members, and whether they all own their target assignment. */
+    public static GroupState state(Group group) {
+        if (group.members().isEmpty()) {
+            return GroupState.GROUP_STATE_EMPTY;
+        }
+        return group.isReconciled() ? GroupState.GROUP_STATE_STABLE : GroupState.GROUP_STATE_RECONCILING;
     }
 
     /** Resolves a topic id from an assignment. Returns an empty string if the topic has been deleted. */
@@ -234,18 +213,20 @@ public final class GroupApi {
     }
 
     /**
-     * Lists groups. Every coordinator returns its first groups after the page token, and these are merged by name.
-     *
-     * @param localOnly list only the groups that this broker coordinates
+     * Lists groups. Every coordinator returns its first groups after the page token, and these are merged by name. With
+     * {@code no_forward}, lists only the groups that this broker coordinates.
      */
-    public CompletableFuture<Page> list(RequestContext context, ListQuery query, boolean localOnly) {
-        return Futures.attempt(() -> list(accessControl.of(context), query, localOnly));
+    public CompletableFuture<ListGroupsResponse> list(RequestContext context, ListGroupsRequest request) {
+        int pageSize = request.getPageSize() <= 0 ? MAX_PAGE_SIZE : Math.min(request.getPageSize(), MAX_PAGE_SIZE);
+        return Futures.attempt(() -> list(
+                accessControl.of(context),
+                request.toBuilder().setPageSize(pageSize).build()));
     }
 
-    private CompletableFuture<Page> list(Access access, ListQuery query, boolean localOnly) {
+    private CompletableFuture<ListGroupsResponse> list(Access access, ListGroupsRequest query) {
         RequestContext context = access.context();
         long timeoutNanos = context.timeoutNanos();
-        List<CompletableFuture<Page>> pages = new ArrayList<>();
+        List<CompletableFuture<ListGroupsResponse>> pages = new ArrayList<>();
         SortedMap<Integer, List<Integer>> remote = new TreeMap<>();
         for (int partition = 0; partition < router.partitions(); partition++) {
             int leaderId = router.leader(partition).leaderId();
@@ -253,7 +234,7 @@ public final class GroupApi {
                 pages.add(orUnreachable(
                         router.readAll(partition, clock.nanos() + timeoutNanos, state -> page(access, state, query)),
                         List.of(partition)));
-            } else if (!localOnly) {
+            } else if (!query.getNoForward()) {
                 remote.computeIfAbsent(leaderId, _ -> new ArrayList<>()).add(partition);
             }
         }
@@ -283,45 +264,53 @@ public final class GroupApi {
         return group;
     }
 
-    private static CompletableFuture<Page> orUnreachable(CompletableFuture<Page> page, List<Integer> partitions) {
-        return page.exceptionally(_ -> new Page(List.of(), partitions, ""));
+    private static CompletableFuture<ListGroupsResponse> orUnreachable(
+            CompletableFuture<ListGroupsResponse> page, List<Integer> partitions) {
+        return page.exceptionally(_ -> ListGroupsResponse.newBuilder()
+                .addAllUnreachablePartitions(partitions)
+                .build());
     }
 
-    private Page page(Access access, GroupsState state, ListQuery query) {
-        List<Listing> groups = new ArrayList<>();
+    private ListGroupsResponse page(Access access, GroupsState state, ListGroupsRequest query) {
+        ListGroupsResponse.Builder page = ListGroupsResponse.newBuilder();
+        Set<GroupState> states = Set.copyOf(query.getStatesList());
         for (Group group : state.groups().values()) {
-            if (group.name().compareTo(query.pageToken()) > 0
-                    && query.states().contains(State.of(group))
+            if (group.name().compareTo(query.getPageToken()) > 0
+                    && (states.isEmpty() || states.contains(state(group)))
                     && access.allows(AclOperation.DESCRIBE, Resource.group(group.name()))) {
-                if (groups.size() == query.pageSize()) {
-                    return new Page(groups, List.of(), groups.getLast().group());
+                if (page.getGroupsCount() == query.getPageSize()) {
+                    return page.setNextPageToken(page.getGroupsList().getLast().getGroup())
+                            .build();
                 }
-                groups.add(new Listing(
-                        group.name(),
-                        State.of(group),
-                        group.members().size(),
-                        router.brokerId(),
-                        group.protocolType()));
+                page.addGroupsBuilder()
+                        .setGroup(group.name())
+                        .setState(state(group))
+                        .setMembers(group.members().size())
+                        .setProtocolType(group.protocolType())
+                        .setCoordinatorId(router.brokerId());
             }
         }
-        return new Page(groups, List.of(), "");
+        return page.build();
     }
 
-    private static Page merge(List<Page> pages, ListQuery query) {
-        SortedMap<String, Listing> byName = new TreeMap<>();
+    private static ListGroupsResponse merge(List<ListGroupsResponse> pages, ListGroupsRequest query) {
+        SortedMap<String, GroupListing> byName = new TreeMap<>();
         SortedSet<Integer> unreachable = new TreeSet<>();
         boolean hasMore = false;
-        for (Page page : pages) {
-            page.groups().forEach(listing -> byName.put(listing.group(), listing));
-            unreachable.addAll(page.unreachablePartitions());
-            hasMore |= !page.nextPageToken().isEmpty();
+        for (ListGroupsResponse page : pages) {
+            page.getGroupsList().forEach(listing -> byName.put(listing.getGroup(), listing));
+            unreachable.addAll(page.getUnreachablePartitionsList());
+            hasMore |= !page.getNextPageToken().isEmpty();
         }
-        List<Listing> groups = byName.values().stream().limit(query.pageSize()).toList();
+        List<GroupListing> groups =
+                byName.values().stream().limit(query.getPageSize()).toList();
         hasMore |= groups.size() < byName.size();
-        return new Page(
-                groups,
-                List.copyOf(unreachable),
-                hasMore && !groups.isEmpty() ? groups.getLast().group() : "");
+        return ListGroupsResponse.newBuilder()
+                .addAllGroups(groups)
+                .addAllUnreachablePartitions(unreachable)
+                .setNextPageToken(
+                        hasMore && !groups.isEmpty() ? groups.getLast().getGroup() : "")
+                .build();
     }
 
     static String truncate(String cause) {

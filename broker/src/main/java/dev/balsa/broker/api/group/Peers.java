@@ -2,6 +2,8 @@ package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
+import dev.balsa.proto.v1.ListGroupsRequest;
+import dev.balsa.proto.v1.ListGroupsResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -13,8 +15,8 @@ public interface Peers {
     CompletableFuture<List<Result<PartitionPositions.Position>>> positions(
             int brokerId, List<PartitionPositions.Query> queries, long timeoutNanos);
     /** Lists the groups that another broker coordinates. */
-    CompletableFuture<GroupApi.Page> listGroups(
-            RequestContext client, int brokerId, GroupApi.ListQuery query, long timeoutNanos);
+    CompletableFuture<ListGroupsResponse> listGroups(
+            RequestContext client, int brokerId, ListGroupsRequest query, long timeoutNanos);
 
     /** Returns the index up to which another broker has applied the metadata log. */
     CompletableFuture<Long> metadataVersion(int brokerId, long timeoutNanos);

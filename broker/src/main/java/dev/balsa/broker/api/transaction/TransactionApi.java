@@ -23,6 +23,10 @@ import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.ListTransactionsRequest;
+import dev.balsa.proto.v1.ListTransactionsResponse;
+import dev.balsa.proto.v1.TransactionDescription;
+import dev.balsa.proto.v1.TransactionState;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.nio.charset.StandardCharsets;
@@ -43,17 +47,6 @@ import java.util.concurrent.Executor;
 public final class TransactionApi {
     private static final int PAGE_SIZE = 2_000;
     private static final int MAX_INSTANCE_ID_BYTES = 64;
-
-    /** @param startAfter lists only ids after this one; empty for the first page */
-    public record ListQuery(Set<TransactionDescription.State> states, String startAfter) {}
-
-    /**
-     * @param transactions sorted by id
-     * @param nextStartAfter empty on the last page
-     * @param coveredPartitions the partitions of the transactions topic that were read
-     */
-    public record Page(
-            List<TransactionDescription> transactions, String nextStartAfter, List<Integer> coveredPartitions) {}
 
     private final TransactionRouter router;
     private final MetadataSource metadata;
@@ -176,28 +169,26 @@ public final class TransactionApi {
         long deadlineNanos = deadlineNanos(context);
         return router.route(transactionalId, coordinator -> coordinator.read(deadlineNanos))
                 .thenComposeAsync(
-                        state -> Futures.attempt(() -> CompletableFuture.completedFuture(TransactionDescription.of(
-                                        state.existing(transactionalId), router.brokerId(), metadata.image())
-                                .withTopics(access::mayDescribeTopic))),
+                        state -> Futures.attempt(() -> CompletableFuture.completedFuture(TransactionDescriptions.full(
+                                state.existing(transactionalId), router.brokerId(), metadata.image(), access))),
                         executor);
     }
 
     /**
-     * Lists transactional ids. Every coordinator returns its first ids, and these are merged.
-     *
-     * @param localOnly list only the ids that this broker coordinates. Either way, the request fails unless all
-     *     coordinators concerned respond
+     * Lists transactional ids. Every coordinator returns its first ids, and these are merged. With {@code no_forward},
+     * lists only the ids that this broker coordinates. Either way, fails unless all coordinators concerned respond.
      */
-    public CompletableFuture<Page> list(RequestContext context, ListQuery query, boolean localOnly) {
-        return Futures.attempt(() -> list(accessControl.of(context), query, localOnly));
+    public CompletableFuture<ListTransactionsResponse> list(RequestContext context, ListTransactionsRequest request) {
+        return Futures.attempt(() -> list(accessControl.of(context), request));
     }
 
-    private CompletableFuture<Page> list(Access access, ListQuery query, boolean localOnly) {
+    private CompletableFuture<ListTransactionsResponse> list(Access access, ListTransactionsRequest query) {
+        boolean localOnly = query.getNoForward();
         RequestContext context = access.context();
         long timeoutNanos = context.timeoutNanos();
         List<Integer> local = router.localPartitions();
         int partitions = localOnly ? local.size() : router.partitions();
-        List<CompletableFuture<Page>> pages = new ArrayList<>();
+        List<CompletableFuture<ListTransactionsResponse>> pages = new ArrayList<>();
         for (int partition : local) {
             pages.add(router.onReplica(partition, coordinator -> coordinator.read(clock.nanos() + timeoutNanos))
                     .thenApplyAsync(state -> page(access, partition, state, query), executor));
@@ -205,42 +196,52 @@ public final class TransactionApi {
         if (!localOnly) {
             router.remoteLeaders().forEach(leader -> pages.add(peers.list(context, leader, query, timeoutNanos)));
         }
-        pages.replaceAll(page -> page.exceptionally(_ -> new Page(List.of(), "", List.of())));
+        pages.replaceAll(page -> page.exceptionally(_ -> ListTransactionsResponse.getDefaultInstance()));
         return Futures.all(pages).thenApply(TransactionApi::merge).thenCompose(page -> {
-            int missing = partitions - page.coveredPartitions().size();
+            int missing = partitions - page.getCoveredPartitionsCount();
             return missing <= 0
                     ? CompletableFuture.completedFuture(page)
                     : Futures.failed(Failures.noLeader(missing + " transaction coordinators are unreachable"));
         });
     }
 
-    private Page page(Access access, int partition, TransactionsState state, ListQuery query) {
-        List<TransactionDescription> found = new ArrayList<>();
-        for (TransactionalId id : state.ids().tailMap(query.startAfter(), false).values()) {
-            if (query.states().contains(TransactionDescription.State.of(id))
+    private ListTransactionsResponse page(
+            Access access, int partition, TransactionsState state, ListTransactionsRequest query) {
+        ListTransactionsResponse.Builder page =
+                ListTransactionsResponse.newBuilder().addCoveredPartitions(partition);
+        Set<TransactionState> states = Set.copyOf(query.getStatesList());
+        for (TransactionalId id :
+                state.ids().tailMap(query.getStartAfter(), false).values()) {
+            if ((states.isEmpty() || states.contains(TransactionDescriptions.state(id)))
                     && access.allows(AclOperation.DESCRIBE, Resource.transactionalId(id.name()))) {
-                if (found.size() == PAGE_SIZE) {
-                    return new Page(found, found.getLast().transactionalId(), List.of(partition));
+                if (page.getTransactionsCount() == PAGE_SIZE) {
+                    return page.setNextStartAfter(
+                                    page.getTransactions(PAGE_SIZE - 1).getTransactionalId())
+                            .build();
                 }
-                found.add(TransactionDescription.of(id, router.brokerId(), null));
+                page.addTransactions(TransactionDescriptions.summary(id, router.brokerId()));
             }
         }
-        return new Page(found, "", List.of(partition));
+        return page.build();
     }
 
-    private static Page merge(List<Page> pages) {
+    private static ListTransactionsResponse merge(List<ListTransactionsResponse> pages) {
         SortedMap<String, TransactionDescription> byId = new TreeMap<>();
         SortedSet<Integer> covered = new TreeSet<>();
         boolean hasMore = false;
-        for (Page page : pages) {
-            page.transactions().forEach(found -> byId.put(found.transactionalId(), found));
-            covered.addAll(page.coveredPartitions());
-            hasMore |= !page.nextStartAfter().isEmpty();
+        for (ListTransactionsResponse page : pages) {
+            page.getTransactionsList().forEach(found -> byId.put(found.getTransactionalId(), found));
+            covered.addAll(page.getCoveredPartitionsList());
+            hasMore |= !page.getNextStartAfter().isEmpty();
         }
         List<TransactionDescription> first =
                 byId.values().stream().limit(PAGE_SIZE).toList();
         hasMore |= first.size() < byId.size();
-        return new Page(first, hasMore ? first.getLast().transactionalId() : "", List.copyOf(covered));
+        return ListTransactionsResponse.newBuilder()
+                .addAllTransactions(first)
+                .setNextStartAfter(hasMore ? first.getLast().getTransactionalId() : "")
+                .addAllCoveredPartitions(covered)
+                .build();
     }
 
     private static ProducerEpoch next(TransactionReply reply) {

@@ -4,6 +4,8 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TransactionIdentity;
+import dev.balsa.proto.v1.ListTransactionsRequest;
+import dev.balsa.proto.v1.ListTransactionsResponse;
 import dev.balsa.raft.RaftGroupId;
 import java.util.List;
 import java.util.Optional;
@@ -32,6 +34,6 @@ public interface TransactionPeers {
             int brokerId, Set<Long> producerIds, long timeoutNanos);
 
     /** Lists the transactional ids that another broker coordinates. */
-    CompletableFuture<TransactionApi.Page> list(
-            RequestContext client, int brokerId, TransactionApi.ListQuery query, long timeoutNanos);
+    CompletableFuture<ListTransactionsResponse> list(
+            RequestContext client, int brokerId, ListTransactionsRequest query, long timeoutNanos);
 }

@@ -29,6 +29,8 @@ import dev.balsa.broker.testing.TestContext;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.ListTransactionsRequest;
+import dev.balsa.proto.v1.ListTransactionsResponse;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
@@ -36,7 +38,6 @@ import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -81,7 +82,7 @@ class TransactionListingTest {
 
     @Test
     void localListingNeedsNoOtherBroker() {
-        assertEquals(List.of(0), listLocally().resultNow().coveredPartitions());
+        assertEquals(List.of(0), listLocally().resultNow().getCoveredPartitionsList());
     }
 
     /** A Kafka client would take the empty page for a broker without transactions. */
@@ -89,16 +90,16 @@ class TransactionListingTest {
     void localListingFailsIfALocalCoordinatorRejectsTheRead() {
         raft.loopIsFull(true);
 
-        CompletableFuture<TransactionApi.Page> listing = listLocally();
+        CompletableFuture<ListTransactionsResponse> listing = listLocally();
 
         assertTrue(listing.isCompletedExceptionally(), "the listing did not fail");
         assertEquals(
                 ErrorReason.NO_LEADER, Futures.failure(listing.exceptionNow()).reason());
     }
 
-    private CompletableFuture<TransactionApi.Page> listLocally() {
-        var query = new TransactionApi.ListQuery(EnumSet.allOf(TransactionDescription.State.class), "");
-        CompletableFuture<TransactionApi.Page> listing = api.list(new TestContext(), query, true);
+    private CompletableFuture<ListTransactionsResponse> listLocally() {
+        var query = ListTransactionsRequest.newBuilder().setNoForward(true).build();
+        CompletableFuture<ListTransactionsResponse> listing = api.list(new TestContext(), query);
         raft.run();
         return listing;
     }

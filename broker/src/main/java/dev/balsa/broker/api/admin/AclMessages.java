@@ -1,4 +1,4 @@
-package dev.balsa.broker.grpc;
+package dev.balsa.broker.api.admin;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -7,33 +7,26 @@ import dev.balsa.broker.security.access.AclFilter;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AclPermission;
 import dev.balsa.broker.security.access.PatternType;
-import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.security.access.ResourceType;
-import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AclEntry;
 import dev.balsa.proto.v1.AclOperationType;
 import dev.balsa.proto.v1.AclPatternType;
 import dev.balsa.proto.v1.AclPermissionType;
 import dev.balsa.proto.v1.AclResourceType;
-import dev.balsa.proto.v1.QuotaEntry;
-import dev.balsa.proto.v1.UserListing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Maps users, ACLs and quotas to and from their messages. A wire constant has the name of its Java constant after a
- * prefix.
- */
-final class SecurityMessages {
+/** Maps ACLs to and from their messages. A wire constant has the name of its Java constant after a prefix. */
+final class AclMessages {
     private static final String TYPE = "ACL_RESOURCE_TYPE_";
     private static final String PATTERN = "ACL_PATTERN_TYPE_";
     private static final String OPERATION = "ACL_OPERATION_TYPE_";
     private static final String PERMISSION = "ACL_PERMISSION_TYPE_";
 
-    private SecurityMessages() {}
+    private AclMessages() {}
 
     static List<Acl> acls(List<AclEntry> messages) throws FailureException {
         List<Acl> acls = new ArrayList<>();
@@ -88,25 +81,6 @@ final class SecurityMessages {
                         .setPermission(AclPermissionType.valueOf(PERMISSION + acl.permission()))
                         .build())
                 .toList();
-    }
-
-    static UserListing message(ScramUser user) {
-        UserListing.Builder message = UserListing.newBuilder().setName(user.name());
-        user.credentials()
-                .forEach(credential ->
-                        message.addMechanisms(credential.mechanism().saslName()));
-        return message.build();
-    }
-
-    static QuotaEntry message(Quota quota) {
-        QuotaEntry.Builder message = QuotaEntry.newBuilder().setPrincipal(quota.principal());
-        if (quota.produceBytesPerSecond() > 0) {
-            message.setProduceBytesPerSecond(quota.produceBytesPerSecond());
-        }
-        if (quota.fetchBytesPerSecond() > 0) {
-            message.setFetchBytesPerSecond(quota.fetchBytesPerSecond());
-        }
-        return message.build();
     }
 
     private static @Nullable String orNull(String text) {

@@ -1,10 +1,9 @@
-package dev.balsa.broker.peer.protocol;
+package dev.balsa.broker.api;
 
-import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.metadata.PartitionId;
-import dev.balsa.proto.v1.GroupState;
 import dev.balsa.proto.v1.TopicPartition;
 import java.util.List;
+import java.util.OptionalLong;
 
 /** Maps the messages that both client and peer RPCs use. */
 public final class CommonMessages {
@@ -25,11 +24,8 @@ public final class CommonMessages {
                 .build();
     }
 
-    public static GroupState state(GroupApi.State state) {
-        return switch (state) {
-            case EMPTY -> GroupState.GROUP_STATE_EMPTY;
-            case STABLE -> GroupState.GROUP_STATE_STABLE;
-            case RECONCILING -> GroupState.GROUP_STATE_RECONCILING;
-        };
+    /** Reads an {@code optional} field. */
+    public static OptionalLong optional(boolean isSet, long value) {
+        return isSet ? OptionalLong.of(value) : OptionalLong.empty();
     }
 }

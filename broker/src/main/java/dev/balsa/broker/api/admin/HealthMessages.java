@@ -1,5 +1,6 @@
-package dev.balsa.broker.grpc;
+package dev.balsa.broker.api.admin;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.PartitionHealth;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -7,7 +8,6 @@ import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.DescribeReplicationResponse;
 import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.PartitionReplication;
-import dev.balsa.proto.v1.TopicPartition;
 import java.util.List;
 
 /** Converts the results of health checks to {@code balsa.v1} responses. */
@@ -25,14 +25,15 @@ final class HealthMessages {
                 .setHealthy(health.isHealthy());
         for (PartitionHealth partition : health.partitions()) {
             if (!partition.hasLeader()) {
-                response.addLeaderless(target(partition));
+                response.addLeaderless(CommonMessages.target(partition.id()));
             }
             if (partition.isUnderReplicated()) {
-                response.addUnderReplicated(target(partition));
+                response.addUnderReplicated(CommonMessages.target(partition.id()));
             }
         }
         if (health.controller().isUnderReplicated()) {
-            response.addUnderReplicated(target(health.controller()));
+            response.addUnderReplicated(
+                    CommonMessages.target(health.controller().id()));
         }
         for (ClusterHealth.Broker broker : health.brokers()) {
             BrokerRegistration registration = broker.registration();
@@ -85,11 +86,5 @@ final class HealthMessages {
             }
         }
         return response.build();
-    }
-
-    private static TopicPartition.Builder target(PartitionHealth partition) {
-        return TopicPartition.newBuilder()
-                .setTopic(partition.id().topic())
-                .setPartition(partition.id().partition());
     }
 }
