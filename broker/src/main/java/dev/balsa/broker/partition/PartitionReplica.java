@@ -47,11 +47,11 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.GroupSnapshots;
+import dev.balsa.raft.runtime.NextTick;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -456,24 +456,19 @@ public final class PartitionReplica implements TransactionParticipant {
         }
 
         @Override
-        public boolean isIdle() {
-            return produces.isIdle() && reads.isIdle();
-        }
-
-        @Override
         public boolean mayQuiesce() {
             return true;
         }
 
         @Override
-        public OptionalLong sleepNanos(long nowNanos) {
-            OptionalLong readNanos = produces.isIdle() ? reads.sleepNanos(nowNanos) : OptionalLong.empty();
-            if (readNanos.isEmpty()) {
-                return readNanos;
+        public NextTick nextTick(long nowNanos) {
+            long readNanos = produces.isIdle() ? reads.sleepNanos(nowNanos) : 0;
+            if (readNanos == 0) {
+                return NextTick.NOW;
             }
             boolean isSettled = reassignment.isSettled() && retention.isSettled() && pin.isSettled();
             long pollNanos = Math.min(retention.sleepNanos(nowNanos), isSettled ? Long.MAX_VALUE : SETTLE_NANOS);
-            return OptionalLong.of(Math.min(readNanos.getAsLong(), pollNanos));
+            return new NextTick(Math.min(readNanos, pollNanos), reads.isIdle());
         }
 
         @Override

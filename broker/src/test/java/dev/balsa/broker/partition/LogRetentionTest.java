@@ -56,12 +56,12 @@ class LogRetentionTest {
     void pollsThatAreOutOfStepSettleAfterOneSleep() {
         tickAfterMs(1_000);
         tickAfterMs(600);
-        long sleepNanos = fixture.group.sleepNanos(fixture.clock).orElseThrow();
+        long sleepNanos = fixture.group.nextTick(fixture.clock).delayNanos();
         assertNotEquals(Long.MAX_VALUE, sleepNanos, "the pin has skipped its poll");
 
         tickAfterMs(sleepNanos / 1_000_000);
 
-        assertEquals(Long.MAX_VALUE, fixture.group.sleepNanos(fixture.clock).orElseThrow());
+        assertEquals(Long.MAX_VALUE, fixture.group.nextTick(fixture.clock).delayNanos());
     }
 
     // ---- control entries ----

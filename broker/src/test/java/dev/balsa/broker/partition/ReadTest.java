@@ -340,7 +340,7 @@ class ReadTest {
         fixture.clock.advanceMs(50);
         fixture.group.tick(fixture.clock);
 
-        long sleepMs = fixture.group.sleepNanos(fixture.clock).orElse(0) / 1_000_000;
+        long sleepMs = fixture.group.nextTick(fixture.clock).delayNanos() / 1_000_000;
 
         assertTrue(sleepMs >= 1_000 && sleepMs < 5_000, () -> "sleeps " + sleepMs + " ms");
     }

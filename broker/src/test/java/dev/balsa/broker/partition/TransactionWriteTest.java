@@ -212,7 +212,7 @@ class TransactionWriteTest {
     void heldBatchTimesOut() {
         fixture.coordinator.responds = false;
         Produced held = write(0, 0);
-        assertFalse(fixture.replica.listener().isIdle());
+        assertFalse(fixture.group.nextTick(fixture.clock).isIdle());
         fixture.clock.advanceMs(ReplicaFixture.TIMEOUT_MS);
         fixture.group.tick(fixture.clock);
         assertTrue(held.failure().message().contains("transaction coordinator"));

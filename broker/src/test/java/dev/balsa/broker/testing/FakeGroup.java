@@ -14,6 +14,7 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.ChangeCallback;
 import dev.balsa.raft.runtime.GroupListener;
+import dev.balsa.raft.runtime.NextTick;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.raft.runtime.ReadCallback;
 import dev.balsa.raft.runtime.TransferCallback;
@@ -166,8 +167,8 @@ public final class FakeGroup implements RaftGroup {
         run();
     }
 
-    public OptionalLong sleepNanos(ManualClock clock) {
-        return listener.sleepNanos(clock.nanos());
+    public NextTick nextTick(ManualClock clock) {
+        return listener.nextTick(clock.nanos());
     }
 
     /** Simulates a quorum acknowledging the heartbeat round of the current tick. */

@@ -5,7 +5,6 @@ import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
 import java.util.List;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,15 +50,12 @@ public interface GroupListener {
         return null;
     }
 
-    /** Called after each tick of the core, or less often while {@link #isIdle}. */
+    /** Called after each tick of the core, or as rarely as {@link #nextTick} allows. */
     void onTick(long nowNanos);
 
-    /**
-     * Whether the next tick may be delayed by half a second if no event occurs. Polled after each tick. Most of a
-     * broker's thousands of groups are idle, and ticking them would dominate their cost.
-     */
-    default boolean isIdle() {
-        return false;
+    /** Polled after {@link #onTick}. */
+    default NextTick nextTick(long nowNanos) {
+        return NextTick.NOW;
     }
 
     /**
@@ -67,16 +63,6 @@ public interface GroupListener {
      */
     default boolean mayQuiesce() {
         return false;
-    }
-
-    /**
-     * How long {@link #onTick} may be delayed if no event occurs, {@link Long#MAX_VALUE} if there is no deadline.
-     * Polled after each tick of a quiescent group. Even without a deadline, the host ticks a few such groups in turn.
-     *
-     * @return empty to be ticked according to {@link #isIdle}
-     */
-    default OptionalLong sleepNanos(long nowNanos) {
-        return OptionalLong.empty();
     }
 
     /** The replica has halted permanently. */

@@ -449,18 +449,14 @@ final class HostedGroup implements RaftGroup {
 
     private void scheduleMaintenance(long nowNanos) {
         boolean isIdle = peerReads.isIdle() && snapshotReads.isIdle() && readsInFlight == 0;
-        boolean maySleep = isIdle
-                && ticks.isCoreAsleep()
-                && isRunning()
-                && delivery.isIdle()
-                && installer.isIdle()
-                && diskMonitor.isIdle();
-        OptionalLong sleepNanos = maySleep ? listener.sleepNanos(nowNanos) : OptionalLong.empty();
-        if (sleepNanos.isPresent()) {
-            ticks.sleep(sleepNanos.getAsLong());
+        boolean maySleep =
+                ticks.isCoreAsleep() && isRunning() && delivery.isIdle() && installer.isIdle() && diskMonitor.isIdle();
+        NextTick next = isIdle ? listener.nextTick(nowNanos) : NextTick.NOW;
+        if (maySleep && next.delayNanos() > 0) {
+            ticks.sleep(next.delayNanos());
             loop.sleepers().add(this, loop.ticks().tick());
         } else {
-            ticks.onMaintenanceDone(isIdle && listener.isIdle());
+            ticks.onMaintenanceDone(next.isIdle());
             loop.sleepers().remove(this);
         }
     }

@@ -10,7 +10,6 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -105,18 +104,13 @@ final class TestListener implements GroupListener {
     }
 
     @Override
-    public boolean isIdle() {
-        return isIdle;
-    }
-
-    @Override
     public boolean mayQuiesce() {
         return true;
     }
 
     @Override
-    public OptionalLong sleepNanos(long nowNanos) {
-        return OptionalLong.of(Long.MAX_VALUE);
+    public NextTick nextTick(long nowNanos) {
+        return new NextTick(Long.MAX_VALUE, isIdle);
     }
 
     @Override

@@ -20,12 +20,11 @@ import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftGroup;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -155,9 +154,9 @@ public final class ReadPath {
         return waiterCount() == 0;
     }
 
-    /** The time until the first long poll expires, or {@link Long#MAX_VALUE}. Empty while a barrier is pending. */
-    public OptionalLong sleepNanos(long nowNanos) {
-        return barriers.size() > 0 ? OptionalLong.empty() : OptionalLong.of(waiters.nanosToExpiry(nowNanos));
+    /** The time until the first long poll expires, or {@link Long#MAX_VALUE}. 0 while a barrier is pending. */
+    public long sleepNanos(long nowNanos) {
+        return barriers.size() > 0 ? 0 : Math.max(1, waiters.nanosToExpiry(nowNanos));
     }
 
     // Requests
@@ -234,7 +233,7 @@ public final class ReadPath {
     /** Finds the first record with at least this timestamp. */
     public void offsetForTimestamp(
             long timestampMs, Isolation isolation, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
-        searchTimestamp(timestampMs, isolation, 0, MAX_SEARCHES, found, failed);
+        new TimestampSearch(timestampMs, isolation, found, failed).start();
     }
 
     // Reading
@@ -267,10 +266,8 @@ public final class ReadPath {
         int scanBytes = scanBytes(request);
         long compactedOffset = log.compacted().endOffset();
         inBackground(
-                () -> {
-                    StoredEntries entries = log.readFromOffset(request.offset(), scanBytes);
-                    group.execute(() -> onColdRead(request, entries, compactedOffset));
-                },
+                () -> log.readFromOffset(request.offset(), scanBytes),
+                entries -> onColdRead(request, entries, compactedOffset),
                 problem -> {
                     // Retention may have deleted the segment meanwhile, which is not corruption.
                     Failure rejection = checkReadable(request);
@@ -377,68 +374,82 @@ public final class ReadPath {
         return ByteBuffer.allocate(batch.remaining()).put(batch.duplicate()).flip();
     }
 
-    /** Searches the segments, then the entries that were not yet in segments when the search began. */
-    private void searchTimestamp(
-            long timestampMs,
-            Isolation isolation,
-            long fromOffset,
-            int searchesLeft,
-            Consumer<Optional<TimestampMatch>> found,
-            Consumer<Failure> failed) {
-        Failure rejection = searchesLeft == 0 ? tooManyColdReads() : checkReadable();
-        if (rejection != null) {
-            Callbacks.complete(failed, rejection);
-            return;
+    /**
+     * Searches the segments, then the entries that were not yet in segments when the attempt began. The scans run on
+     * the cold-read pool and all other steps on the event loop. An attempt is repeated if records were deleted or
+     * evicted from memory meanwhile.
+     */
+    private final class TimestampSearch {
+        private final long timestampMs;
+        private final Isolation isolation;
+        private final Consumer<Optional<TimestampMatch>> found;
+        private final Consumer<Failure> failed;
+        private long fromOffset;
+        private int attempts;
+
+        TimestampSearch(
+                long timestampMs,
+                Isolation isolation,
+                Consumer<Optional<TimestampMatch>> found,
+                Consumer<Failure> failed) {
+            this.timestampMs = timestampMs;
+            this.isolation = isolation;
+            this.found = found;
+            this.failed = failed;
         }
-        long startOffset = Math.max(fromOffset, startOffset());
-        TimestampScan scan = isolation == Isolation.READ_COMMITTED
-                ? new TimestampScan(
-                        timestampMs,
-                        startOffset,
-                        lastStableOffset(),
-                        producers.transactions().aborted())
-                : new TimestampScan(timestampMs, startOffset, Long.MAX_VALUE, null);
-        Runnable retry = () -> searchTimestamp(timestampMs, isolation, fromOffset, searchesLeft - 1, found, failed);
-        Consumer<Optional<TimestampMatch>> complete = match -> {
+
+        void start() {
+            Failure rejection = ++attempts > MAX_SEARCHES ? tooManyColdReads() : checkReadable();
+            if (rejection != null) {
+                Callbacks.complete(failed, rejection);
+                return;
+            }
+            long startOffset = Math.max(fromOffset, startOffset());
+            TimestampScan scan = isolation == Isolation.READ_COMMITTED
+                    ? new TimestampScan(
+                            timestampMs,
+                            startOffset,
+                            lastStableOffset(),
+                            producers.transactions().aborted())
+                    : new TimestampScan(timestampMs, startOffset, Long.MAX_VALUE, null);
+            inBackground(() -> scan.inSegments(log), stored -> onSegments(scan, stored), e -> onError(scan, e), failed);
+        }
+
+        private void onSegments(TimestampScan scan, TimestampScan.Progress stored) {
+            if (stored.match().isPresent()) {
+                finish(scan, stored.match());
+            } else if (stored.resumeOffset() >= 0) {
+                fromOffset = stored.resumeOffset();
+                attempts = 0;
+                start();
+            } else {
+                candidatesInMemory(scan, stored.storedIndex() + 1)
+                        .ifPresentOrElse(candidates -> scanMemory(scan, candidates), this::start);
+            }
+        }
+
+        private void scanMemory(TimestampScan scan, List<Entry> candidates) {
+            inBackground(() -> scan.inEntries(candidates), match -> finish(scan, match), e -> onError(scan, e), failed);
+        }
+
+        private void finish(TimestampScan scan, Optional<TimestampMatch> match) {
             if (scan.fromOffset() < startOffset()) {
-                retry.run();
+                start();
             } else {
                 // The last stable offset may lie inside a batch if the log start offset does.
                 long endOffset = Math.min(highWatermark, scan.stableOffset());
                 Callbacks.complete(found, match.filter(record -> record.offset() < endOffset));
             }
-        };
-        Consumer<Exception> broken = problem -> {
+        }
+
+        private void onError(TimestampScan scan, Exception problem) {
             // A stopped replica has closed its segments, which is no sign of corruption. The retry reports the stop.
             if (scan.fromOffset() < startOffset() || leadership.isHalted()) {
-                retry.run();
+                start();
             } else {
                 Callbacks.complete(failed, unreadable(problem));
             }
-        };
-        Consumer<List<Entry>> scanMemory = candidates -> inBackground(
-                () -> {
-                    Optional<TimestampMatch> match = scan.inEntries(candidates);
-                    group.execute(() -> complete.accept(match));
-                },
-                broken,
-                failed);
-        inBackground(
-                () -> {
-                    long storedIndex = log.storedIndex();
-                    TimestampScan.Progress stored = scan.inSegments(log);
-                    group.execute(() -> {
-                        if (stored.match().isPresent()) {
-                            complete.accept(stored.match());
-                        } else if (stored.resumeOffset() >= 0) {
-                            searchTimestamp(timestampMs, isolation, stored.resumeOffset(), MAX_SEARCHES, found, failed);
-                        } else {
-                            candidatesInMemory(scan, storedIndex + 1).ifPresentOrElse(scanMemory, retry);
-                        }
-                    });
-                },
-                broken,
-                failed);
+        }
     }
 
     /** @return empty if some entries from {@code fromIndex} on were evicted from memory meanwhile */
@@ -457,28 +468,25 @@ public final class ReadPath {
     }
 
     /**
-     * Runs a blocking segment read, which posts its own result.
+     * Runs a blocking read on the cold-read pool. All callbacks run on the event loop.
      *
-     * @param failed called on the event loop if the read throws
+     * @param failed called if the read throws
      * @param rejected called if the pool is full
      */
-    private void inBackground(SegmentRead read, Consumer<Exception> failed, Consumer<Failure> rejected) {
+    private <T> void inBackground(
+            Callable<T> read, Consumer<T> done, Consumer<Exception> failed, Consumer<Failure> rejected) {
         try {
             coldReads.execute(() -> {
                 try {
-                    read.run();
-                } catch (IOException | RuntimeException e) {
+                    T result = read.call();
+                    group.execute(() -> done.accept(result));
+                } catch (Exception e) {
                     group.execute(() -> failed.accept(e));
                 }
             });
         } catch (RejectedExecutionException e) {
             Callbacks.complete(rejected, tooManyColdReads());
         }
-    }
-
-    @FunctionalInterface
-    private interface SegmentRead {
-        void run() throws IOException;
     }
 
     // Validation

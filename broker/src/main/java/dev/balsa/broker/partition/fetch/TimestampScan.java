@@ -38,8 +38,9 @@ record TimestampScan(
      * The result of scanning segments.
      *
      * @param resumeOffset where to continue an unfinished scan, or -1
+     * @param storedIndex the last entry in segments when the scan began
      */
-    record Progress(Optional<TimestampMatch> match, long resumeOffset) {}
+    record Progress(Optional<TimestampMatch> match, long resumeOffset, long storedIndex) {}
 
     /** Reads the entry's header only. */
     boolean isCandidate(Entry entry) {
@@ -50,10 +51,11 @@ record TimestampScan(
     }
 
     Progress inSegments(PartitionLog log) throws IOException {
+        long storedIndex = log.storedIndex();
         long offset = log.offsetForTimestamp(timestampMs, fromOffset);
         for (int candidates = 0; offset >= 0 && offset < stableOffset; candidates++) {
             if (candidates == MAX_CANDIDATES) {
-                return new Progress(Optional.empty(), offset);
+                return new Progress(Optional.empty(), offset, storedIndex);
             }
             try (StoredEntries entries = log.readFromOffset(offset, 1)) {
                 if (entries.list().isEmpty()) {
@@ -62,12 +64,12 @@ record TimestampScan(
                 StoredEntry candidate = entries.list().getFirst();
                 Optional<TimestampMatch> match = inBatch(candidate);
                 if (match.isPresent()) {
-                    return new Progress(match, -1);
+                    return new Progress(match, -1, storedIndex);
                 }
                 offset = log.offsetForTimestamp(timestampMs, candidate.header().nextOffset());
             }
         }
-        return new Progress(Optional.empty(), -1);
+        return new Progress(Optional.empty(), -1, storedIndex);
     }
 
     Optional<TimestampMatch> inEntries(List<Entry> candidates) {
