@@ -9,6 +9,10 @@ import org.junit.jupiter.api.Test;
 
 /** The allowed dependencies between modules. */
 class ModuleDependencyTest {
+    private static final String[] LOG_INTERFACE = {"dev.balsa.log", "dev.balsa.log.entry", "dev.balsa.log.io"};
+    private static final DescribedPredicate<JavaClass> LOG_INTERNALS = JavaClass.Predicates.resideInAPackage(Product.LOG)
+            .and(JavaClass.Predicates.resideOutsideOfPackages(LOG_INTERFACE));
+
     @Test
     void commonDependsOnlyOnProto() {
         noClasses()
@@ -94,6 +98,30 @@ class ModuleDependencyTest {
                 .resideInAPackage(Product.LOG)
                 .should()
                 .dependOnClassesThat(internalToRaft())
+                .check(Product.CLASSES);
+    }
+
+    /** Only the offline tools ({@code balsa log}), the fault harness and the benchmarks may use its internals. */
+    @Test
+    void logStoreIsUsedThroughItsInterface() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(Product.LOG, "dev.balsa.cli.log..", "dev.balsa.chaos..", "dev.balsa.bench..")
+                .should()
+                .dependOnClassesThat(LOG_INTERNALS)
+                .check(Product.CLASSES);
+    }
+
+    /** The implementation depends on the interface. {@code LogDirectories} is the one class that opens it. */
+    @Test
+    void logInterfaceDoesNotDependOnItsImplementation() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(LOG_INTERFACE)
+                .and()
+                .doNotHaveSimpleName("LogDirectories")
+                .should()
+                .dependOnClassesThat(LOG_INTERNALS)
                 .check(Product.CLASSES);
     }
 

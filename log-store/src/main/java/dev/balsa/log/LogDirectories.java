@@ -1,9 +1,8 @@
 package dev.balsa.log;
 
-import dev.balsa.log.directory.DirectorySet;
 import dev.balsa.log.io.FileIo;
-import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.replica.ReplicaLog;
+import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;
@@ -129,7 +128,11 @@ public final class LogDirectories implements LogStore {
     }
 
     /** One for each directory, the one with the metadata group first. */
-    public List<JournaledLogStore> stores() {
+    public List<LogDirectory> directories() {
+        return List.copyOf(stores);
+    }
+
+    List<JournaledLogStore> stores() {
         return stores;
     }
 

@@ -1,8 +1,6 @@
 package dev.balsa.log;
 
 import dev.balsa.log.io.FileIo;
-import dev.balsa.log.journal.JournalSettings;
-import dev.balsa.log.segment.SegmentSettings;
 import java.io.IOException;
 
 /**
@@ -29,13 +27,12 @@ public record LogStoreSettings(
      * An estimate of the journal space that one idle group occupies after a checkpoint. An empty group with eight
      * no-ops, five voters and the longest topic name takes twice as much.
      */
-    static final int JOURNAL_BYTES_PER_GROUP = 512;
+    public static final int JOURNAL_BYTES_PER_GROUP = 512;
 
     private static final long DEFAULT_RESERVE_BYTES = 64L << 20;
     private static final int DIRTY_BYTES_DIVISOR = 8;
     private static final int DIRECT_FRAME_DIVISOR = 64;
     private static final int DIRECT_GROUP_DIVISOR = 8;
-    private static final int STAGING_BYTES = 4 << 20;
 
     /** Allowance for the state store, connections and jars. Failing at startup is better than running out later. */
     private static final int OTHER_FILES = 256;
@@ -80,22 +77,22 @@ public record LogStoreSettings(
     }
 
     /** Limit on dirty segment data; small relative to the journal, which is delayed while a checkpoint flushes it. */
-    long maxDirtyBytes() {
+    public long maxDirtyBytes() {
         return (long) journalFiles * journalFileBytes / DIRTY_BYTES_DIVISOR;
     }
 
     /** Minimum frame size for direct-to-segment writes. */
-    long minDirectFrameBytes() {
+    public long minDirectFrameBytes() {
         return journalFileBytes / DIRECT_FRAME_DIVISOR;
     }
 
     /** Minimum bytes of one group in such a frame; below that, the extra fsync costs more than it saves. */
-    long minDirectGroupBytes() {
+    public long minDirectGroupBytes() {
         return minDirectFrameBytes() / DIRECT_GROUP_DIVISOR;
     }
 
     /** Limit on a group's direct-to-segment bytes since its last checkpoint, which recovery has to read. */
-    long maxDirectBytes() {
+    public long maxDirectBytes() {
         return journalFileBytes;
     }
 
@@ -112,12 +109,8 @@ public record LogStoreSettings(
                 preallocatesJournal);
     }
 
-    JournalSettings journal() {
-        return new JournalSettings(journalFileBytes, journalFiles, Math.min(STAGING_BYTES, journalFileBytes));
-    }
-
     /** @param directories number of directories that the process opens with these settings */
-    void requireFileDescriptors(FileIo io, int directories) throws IOException {
+    public void requireFileDescriptors(FileIo io, int directories) throws IOException {
         long perDirectory = (long) segments.maxOpenFiles() + journalFiles;
         long needed = perDirectory * directories + OTHER_FILES;
         long allowed = io.maxOpenFiles();

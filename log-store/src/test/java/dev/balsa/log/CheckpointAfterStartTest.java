@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.journal.Journal;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.segment.SegmentSettings;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

@@ -9,7 +9,6 @@ import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.crash.PowerCut;
 import dev.balsa.log.io.FileHandle;
-import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.log.HardState;
 import java.io.IOException;
 import java.nio.ByteBuffer;

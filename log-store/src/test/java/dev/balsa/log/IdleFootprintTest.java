@@ -11,8 +11,7 @@ import dev.balsa.log.crash.PowerCut;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.ForwardingFileIo;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.log.replica.ReplicaLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -194,9 +193,9 @@ class IdleFootprintTest {
         assertEquals(Map.of("t", 0L), fixture.store().bytesByTopic());
         fixture.fill(one, 1, 30, 1_000);
         fixture.fill(two, 1, 1, 100);
-        long twoBytes = two.maintenance().sizeBytes();
+        long twoBytes = ((ReplicaLog) two).sizeBytes();
         assertEquals(
-                Map.of("t", one.maintenance().sizeBytes() + twoBytes),
+                Map.of("t", ((ReplicaLog) one).sizeBytes() + twoBytes),
                 fixture.store().bytesByTopic());
 
         fixture.store().drop(one.descriptor().group());

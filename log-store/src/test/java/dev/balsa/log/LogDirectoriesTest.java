@@ -9,9 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.DiskOperation;
-import dev.balsa.log.directory.DataDirectory;
-import dev.balsa.log.directory.Provisioning;
 import dev.balsa.log.entry.TestEntries;
+import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.HardState;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
-import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.ControlState;
 import dev.balsa.log.segment.LogPrefix;
+import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
@@ -94,7 +94,7 @@ public final class LogResetProbe implements LongFunction<String> {
             assertEquals(OLD_LAST, recovered.lastIndex());
         } else {
             foundNew++;
-            assertEquals(PREFIX, LogPrefix.of(log.maintenance().snapshotMetadata()));
+            assertEquals(PREFIX, LogPrefix.of(log.snapshotMetadata()));
             assertEquals(102, recovered.lastIndex());
         }
         long index = base + 1;

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.entry.AppendState;
-import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.ControlState;
 import dev.balsa.log.segment.LogPrefix;
+import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.HardState;
@@ -87,7 +87,7 @@ class LogResetTest {
         log.onCommitted(100);
         fixture.runUntilIdle();
         assertEquals(
-                1_100, AppendState.after(log.maintenance().snapshotMetadata()).appendTimeMs());
+                1_100, AppendState.after(log.snapshotMetadata()).appendTimeMs());
         fixture.kill();
         SnapshotMetadata base = fixture.log(1).recovered().base();
         assertEquals(1_100, AppendState.after(base).appendTimeMs());

@@ -11,10 +11,6 @@ import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.retention.RetentionPlan;
-import dev.balsa.log.retention.RetentionPolicy;
-import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
@@ -74,8 +70,8 @@ class LogStartTest {
         control(EntryKind.LOG_START, ControlPayload.logStart(12));
         fixture.runUntilIdle();
         assertEquals(12, log.startOffset());
-        assertEquals(log.maintenance().snapshotMetadata(), fixture.listener.starts.get(log));
-        assertEquals(10, AppendState.after(log.maintenance().snapshotMetadata()).nextOffset(), "whole segments only");
+        assertEquals(log.snapshotMetadata(), fixture.listener.starts.get(log));
+        assertEquals(10, AppendState.after(log.snapshotMetadata()).nextOffset(), "whole segments only");
         assertEquals(
                 List.of(
                         "00000000000000000010.log",
@@ -103,14 +99,14 @@ class LogStartTest {
     @Test
     void retainedSegmentsSurviveUntilReleased() {
         records(30, 3_000);
-        log.maintenance().retainFrom(8);
+        log.retainFrom(8);
         control(EntryKind.LOG_START, ControlPayload.logStart(20));
         fixture.runUntilIdle();
-        assertEquals(5, log.maintenance().snapshotMetadata().id().index());
+        assertEquals(5, log.snapshotMetadata().id().index());
         assertEquals(20, log.startOffset());
-        log.maintenance().retainFrom(Long.MAX_VALUE);
+        log.retainFrom(Long.MAX_VALUE);
         fixture.runUntilIdle();
-        assertEquals(20, log.maintenance().snapshotMetadata().id().index());
+        assertEquals(20, log.snapshotMetadata().id().index());
     }
 
     /** A record should be cached only on the replica that serves it. */
@@ -118,11 +114,11 @@ class LogStartTest {
     void replicaWithoutReadersDropsPageCache() {
         records(30, 3_000);
         assertEquals(0, fixture.disk.count(DiskOperation.UNCACHE));
-        log.maintenance().setServesReaders(false);
+        log.setServesReaders(false);
         records(30, 3_000);
         long dropped = fixture.disk.count(DiskOperation.UNCACHE);
         assertTrue(dropped > 0);
-        log.maintenance().setServesReaders(true);
+        log.setServesReaders(true);
         records(30, 3_000);
         assertEquals(dropped, fixture.disk.count(DiskOperation.UNCACHE));
     }
@@ -131,7 +127,7 @@ class LogStartTest {
     @Test
     void deletesNothingBeforeGroupStarts() throws IOException {
         records(30, 3_000);
-        log.maintenance().retainFrom(8);
+        log.retainFrom(8);
         control(EntryKind.LOG_START, ControlPayload.logStart(20));
         fixture.runUntilIdle();
         fixture.store().close();
@@ -139,13 +135,13 @@ class LogStartTest {
         log = fixture.log(1);
         // Another group fills the journal, so this one is checkpointed although it is not running.
         fixture.fill(fixture.create(2), 1, 200, 3_000);
-        assertEquals(5, log.maintenance().snapshotMetadata().id().index());
-        log.maintenance().retainFrom(13);
+        assertEquals(5, log.snapshotMetadata().id().index());
+        log.retainFrom(13);
         log.recovered();
         log.onCommitted(lastIndex);
         fixture.runUntilIdle();
-        assertEquals(10, log.maintenance().snapshotMetadata().id().index());
-        assertEquals(2 * 16_000, log.maintenance().bytesPendingDeletion(), 4_000);
+        assertEquals(10, log.snapshotMetadata().id().index());
+        assertEquals(2 * 16_000, log.bytesPendingDeletion(), 4_000);
     }
 
     @Test
@@ -199,7 +195,7 @@ class LogStartTest {
             data(10);
             fixture.runUntilIdle();
             assertEquals(
-                    20, AppendState.after(log.maintenance().snapshotMetadata()).nextOffset());
+                    20, AppendState.after(log.snapshotMetadata()).nextOffset());
             assertEquals(2, logs().size(), logs()::toString);
         }
     }
@@ -235,29 +231,23 @@ class LogStartTest {
         }
     }
 
-    /** Rolls a thousand segments under a ten-second retention. */
+    /** Rolls a thousand segments and keeps ten. */
     @Test
     void rollsLeakNoDescriptorsOrNativeMemory() throws IOException {
-        RetentionPolicy policy = new RetentionPolicy(10_000, RetentionPolicy.UNLIMITED, 1 << 20, 1_000);
         control(EntryKind.ROLL, ControlPayload.roll(1 << 20));
         long nativeBytes = 0;
         long handles = 0;
         int rolls = 0;
         for (long now = 1_000; rolls < 1_000; now += 500) {
             append(TestEntries.data(lastIndex + 1, 1, nextOffset, 1, now, 40, fixture.random));
-            RetentionPlan plan = log.maintenance().retention(policy, now, Long.MAX_VALUE);
-            if (plan.rolls()) {
+            if (now % 1_000 == 0) {
                 rolls++;
                 append(EntryFrame.control(EntryKind.ROLL, lastIndex + 1, 1, nextOffset, now, ControlPayload.roll()));
             }
-            if (plan.advancesLogStart()) {
-                append(EntryFrame.control(
-                        EntryKind.LOG_START,
-                        lastIndex + 1,
-                        1,
-                        nextOffset,
-                        now,
-                        ControlPayload.logStart(plan.logStartOffset())));
+            List<SegmentExtent> extents = log.retentionExtents();
+            if (extents.size() > 10) {
+                byte[] start = ControlPayload.logStart(extents.get(extents.size() - 10).baseOffset());
+                append(EntryFrame.control(EntryKind.LOG_START, lastIndex + 1, 1, nextOffset, now, start));
             }
             fixture.step();
             fixture.step();

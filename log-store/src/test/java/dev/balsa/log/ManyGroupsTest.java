@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.crash.PowerCut;
-import dev.balsa.log.replica.PartitionLog;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

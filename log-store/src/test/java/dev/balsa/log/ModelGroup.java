@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
-import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.ControlState;
 import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.raft.core.Persist;
@@ -207,7 +206,7 @@ final class ModelGroup {
                 added);
         committed = prefix.previous().index();
         retainedFrom = Long.MAX_VALUE;
-        log().maintenance().retainFrom(retainedFrom);
+        log().retainFrom(retainedFrom);
         return write;
     }
 
@@ -221,14 +220,14 @@ final class ModelGroup {
 
     /** Starts or stops retaining entries near the log start. */
     void toggleRetention() {
-        if (log().maintenance().snapshotMetadata().id().index() < state.baseIndex()) {
+        if (log().snapshotMetadata().id().index() < state.baseIndex()) {
             // A pending reset will discard the old log, including retained entries.
             return;
         }
         retainedFrom = retainedFrom == Long.MAX_VALUE
-                ? log().maintenance().snapshotMetadata().id().index() + 1 + random.nextInt(20)
+                ? log().snapshotMetadata().id().index() + 1 + random.nextInt(20)
                 : Long.MAX_VALUE;
-        log().maintenance().retainFrom(retainedFrom);
+        log().retainFrom(retainedFrom);
     }
 
     private List<Entry> randomEntries(LogPrefix base, List<Entry> before, int count) {
@@ -293,7 +292,7 @@ final class ModelGroup {
 
     /** Compares a random segment read with the model, and checks that retained entries exist. */
     void compareStored() throws IOException {
-        LogPrefix prefix = LogPrefix.of(log().maintenance().snapshotMetadata());
+        LogPrefix prefix = LogPrefix.of(log().snapshotMetadata());
         long first = prefix.previous().index() + 1;
         if (first <= state.baseIndex()) {
             // A reset is still pending.
@@ -320,7 +319,7 @@ final class ModelGroup {
         log = found;
         assertEquals(descriptor, found.descriptor());
         RecoveredLog recovered = found.recovered();
-        LogPrefix prefix = LogPrefix.of(found.maintenance().snapshotMetadata());
+        LogPrefix prefix = LogPrefix.of(found.snapshotMetadata());
         assertEquals(prefix.previous(), recovered.baseId());
         List<Entry> entries = readAll(found, recovered);
         assertEquals(prefix.previous().index() + entries.size(), recovered.lastIndex());

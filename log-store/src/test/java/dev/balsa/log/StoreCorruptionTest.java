@@ -12,8 +12,7 @@ import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.io.FileHandle;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.segment.CorruptRange;
+import dev.balsa.log.replica.ReplicaLog;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.log.LogView;
@@ -56,10 +55,10 @@ class StoreCorruptionTest {
 
     /** Repairs a few entries at a time, as a peer would. */
     private void repairAll(SplittableRandom random) throws IOException {
-        while (!log.maintenance().corruption().isEmpty()) {
-            CorruptRange range = log.maintenance().corruption().getFirst();
+        while (!log.corruption().isEmpty()) {
+            CorruptRange range = log.corruption().getFirst();
             long to = range.firstIndex() + random.nextLong(range.lastIndex() - range.firstIndex() + 1);
-            log.maintenance().repair(peerEntries.subList((int) range.firstIndex() - 1, (int) to));
+            log.repair(peerEntries.subList((int) range.firstIndex() - 1, (int) to));
         }
     }
 
@@ -123,11 +122,11 @@ class StoreCorruptionTest {
                     continue;
                 }
             }
-            log.maintenance().requestScrub();
+            ((ReplicaLog) log).requestScrub();
             fixture.runUntilIdle();
             isScrubbed = true;
             assertNull(fixture.store().failure(), context);
-            repaired += log.maintenance().corruption().isEmpty() ? 0 : 1;
+            repaired += log.corruption().isEmpty() ? 0 : 1;
             assertServesNothingWrong(context);
             repairAll(random);
             fixture.runUntilIdle();
@@ -236,8 +235,7 @@ class StoreCorruptionTest {
                     rejected++;
                     continue;
                 }
-                tolerated +=
-                        fixture.store().recoveryReport().journalCorruption().size();
+                tolerated += fixture.store().recoveryReport().journalCorruptions();
                 log = fixture.log(1);
                 var recovered = log.recovered();
                 assertEquals(ENTRIES, recovered.lastIndex(), context);
@@ -255,7 +253,7 @@ class StoreCorruptionTest {
                 3,
                 attempt -> attempt.operation() == DiskOperation.READ
                         && attempt.path().toString().endsWith("00000000000000000007.log"));
-        log.maintenance().requestScrub();
+        ((ReplicaLog) log).requestScrub();
         fixture.runUntilIdle();
         assertNull(fixture.store().failure());
         assertEquals(8, fixture.corruption().getFirst().firstIndex());
@@ -267,14 +265,14 @@ class StoreCorruptionTest {
     @Test
     void repairRejectsMismatchedEntries() throws IOException {
         fixture.disk.flipBit(StoreFixture.topic(1).resolve("00000000000000000007.log"), 1_000, 3);
-        log.maintenance().requestScrub();
+        ((ReplicaLog) log).requestScrub();
         fixture.runUntilIdle();
-        CorruptRange range = log.maintenance().corruption().getFirst();
+        CorruptRange range = log.corruption().getFirst();
         int first = (int) range.firstIndex();
-        assertThrows(IllegalArgumentException.class, () -> log.maintenance().repair(List.of(peerEntries.get(first))));
+        assertThrows(IllegalArgumentException.class, () -> log.repair(List.of(peerEntries.get(first))));
         assertThrows(
-                IllegalArgumentException.class, () -> log.maintenance().repair(List.of(fixture.data(first, 1_999))));
-        assertEquals(List.of(range), log.maintenance().corruption());
-        assertEquals(List.of(), log.maintenance().repair(peerEntries.subList(first - 1, (int) range.lastIndex())));
+                IllegalArgumentException.class, () -> log.repair(List.of(fixture.data(first, 1_999))));
+        assertEquals(List.of(range), log.corruption());
+        assertEquals(List.of(), log.repair(peerEntries.subList(first - 1, (int) range.lastIndex())));
     }
 }

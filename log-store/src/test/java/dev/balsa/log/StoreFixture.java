@@ -1,12 +1,9 @@
 package dev.balsa.log;
 
 import dev.balsa.log.crash.CrashFs;
-import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.FileIo;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.segment.CorruptRange;
-import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.log.write.SegmentWriter;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -81,7 +78,7 @@ public final class StoreFixture {
 
     List<CorruptRange> corruption() {
         return store().corruptLogs().stream()
-                .flatMap(log -> log.maintenance().corruption().stream())
+                .flatMap(log -> log.corruption().stream())
                 .toList();
     }
 

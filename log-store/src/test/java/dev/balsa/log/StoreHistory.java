@@ -6,9 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
-import dev.balsa.log.directory.DataDirectory;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Persist;
@@ -154,7 +152,7 @@ final class StoreHistory implements WriterListener {
             case 36 -> withRandomGroup(ModelGroup::toggleRetention);
             case 37 -> withRandomGroup(this::resetLog);
             case 35 -> restart();
-            case 38 -> withRandomGroup(group -> group.log().maintenance().setServesReaders(random.nextBoolean()));
+            case 38 -> withRandomGroup(group -> group.log().setServesReaders(random.nextBoolean()));
             default -> {
                 store().stepJournal();
                 background();

@@ -2,6 +2,7 @@ package dev.balsa.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.log.store.StoreInspection;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.util.List;

@@ -3,11 +3,9 @@ package dev.balsa.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.NioFileIo;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Persist;

@@ -1,11 +1,11 @@
 package dev.balsa.bench.store;
 
-import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogStoreSettings;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.NioFileIo;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.log.store.JournaledLogStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
 package dev.balsa.bench.store;
 
-import dev.balsa.log.JournaledLogStore;
+import dev.balsa.log.DataDirectory;
 import dev.balsa.log.LogStoreSettings;
-import dev.balsa.log.directory.DataDirectory;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Persist;

@@ -1,7 +1,7 @@
 package dev.balsa.broker.bootstrap;
 
 import dev.balsa.broker.config.ControllerVoter;
-import dev.balsa.log.directory.DataDirectory;
+import dev.balsa.log.DataDirectory;
 import dev.balsa.proto.internal.v1.NodeState;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

@@ -3,7 +3,7 @@ package dev.balsa.broker.coordinator;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.broker.replication.statemachine.ReplicaFactory;
 import dev.balsa.broker.replication.statemachine.StoredState;
-import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.RaftGroup;

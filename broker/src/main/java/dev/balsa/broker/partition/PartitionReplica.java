@@ -35,8 +35,8 @@ import dev.balsa.broker.replication.retention.DerivedState;
 import dev.balsa.broker.replication.retention.LogRetention;
 import dev.balsa.broker.replication.retention.SegmentPin;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
@@ -143,7 +143,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 dependencies.retention().policies().apply(group.id()));
         this.pin = new SegmentPin(
                 group,
-                log.maintenance(),
+                log,
                 new StoredState(),
                 dependencies.retention().settings());
         this.snapshots = new ProducerSnapshots(group.id(), producers, dependencies.producerStates(), compaction);
@@ -370,7 +370,7 @@ public final class PartitionReplica implements TransactionParticipant {
             }
             publish();
             compaction.onMembersChanged();
-            log.maintenance().setServesReaders(leadership.isLeader());
+            log.setServesReaders(leadership.isLeader());
             dependencies
                     .leadership()
                     .onLeaderChange(

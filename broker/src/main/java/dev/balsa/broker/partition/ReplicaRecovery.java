@@ -4,8 +4,8 @@ import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
 import dev.balsa.broker.partition.producerstate.StateTruncation;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.AppendState;
-import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.Optional;
@@ -77,7 +77,7 @@ public final class ReplicaRecovery {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         AppendState context =
-                new AppendState(compactedOffset(), 0, log.maintenance().deletedOffset(), 0);
+                new AppendState(compactedOffset(), 0, log.deletedOffset(), 0);
         return replace(StateTruncation.afterPrefix(lastIndex, context.nextOffset()))
                 .thenApply(_ -> Optional.of(context));
     }

@@ -6,7 +6,7 @@ import dev.balsa.broker.partition.produce.AbortedMemory;
 import dev.balsa.broker.partition.produce.PartitionEntryFactory;
 import dev.balsa.broker.partition.produce.UncommittedBytes;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
-import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.RaftHost;
@@ -56,7 +56,7 @@ public final class Replicas {
         // Reads find only entries that were applied or are in segments, so replay any in between.
         long appliedIndex = Math.min(saved.appliedIndex(), log.storedIndex());
         // Pin first: once the group runs, the store may delete segments below the log start.
-        log.maintenance().retainFrom(dependencies.producerStates().durableIndex(group) + 1);
+        log.retainFrom(dependencies.producerStates().durableIndex(group) + 1);
         ReplicaHolder holder = new ReplicaHolder();
         host.start(log, raft, new PartitionEntryFactory(dependencies.retention().clock()), appliedIndex, handle -> {
             PartitionReplica replica = new PartitionReplica(

@@ -3,7 +3,7 @@ package dev.balsa.broker.peer;
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.cluster.replica.EntrySource;
 import dev.balsa.broker.partition.compaction.PrefixChunk;
-import dev.balsa.log.compaction.CompactedFrames;
+import dev.balsa.log.entry.CompactedFrames;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.StoredEntry;

@@ -3,8 +3,8 @@ package dev.balsa.broker.peer;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.partition.compaction.PrefixChunk;
 import dev.balsa.log.LogDirectories;
-import dev.balsa.log.compaction.CompactedFrames;
-import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.entry.CompactedFrames;
 import dev.balsa.proto.internal.v1.ReadCompactedRequest;
 import dev.balsa.proto.internal.v1.ReadCompactedResponse;
 import dev.balsa.proto.internal.v1.ReadEntriesRequest;
@@ -67,7 +67,7 @@ public final class RepairService extends RepairServiceGrpc.RepairServiceImplBase
         }
         PrefixChunk chunk = PrefixChunk.read(
                 log.compacted(),
-                log.maintenance().deletedOffset(),
+                log.deletedOffset(),
                 request.getFromOffset(),
                 request.getToOffset(),
                 MAX_BYTES);
@@ -89,7 +89,7 @@ public final class RepairService extends RepairServiceGrpc.RepairServiceImplBase
         if (log == null || from < 1 || from > request.getToIndex()) {
             throw new IllegalArgumentException("no replica of group " + request.getGroupId() + " with entry " + from);
         }
-        if (from <= log.maintenance().snapshotMetadata().id().index()) {
+        if (from <= log.snapshotMetadata().id().index()) {
             throw new IllegalArgumentException("entry " + from + " has been deleted on this broker");
         }
         if (from > log.storedIndex()) {

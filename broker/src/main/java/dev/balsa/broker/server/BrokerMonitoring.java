@@ -21,7 +21,7 @@ import dev.balsa.broker.http.metrics.Watchdog.Probe;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.broker.security.Authenticator;
-import dev.balsa.log.JournaledLogStore;
+import dev.balsa.log.LogDirectory;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.time.Duration;
@@ -71,7 +71,7 @@ final class BrokerMonitoring {
         var storage = new StorageMetrics(
                 context.storage().logs(), control.disk::stats, config.get(BrokerKeys.METRICS_MAX_TOPICS));
         List<Probe> probes = eventLoopProbes(context, replication.host);
-        context.storage().logs().stores().forEach(store -> probes.add(diskProbe(store)));
+        context.storage().logs().directories().forEach(store -> probes.add(diskProbe(store)));
         probes.add(new Probe(Component.DISK, "the file system", () -> disks.submit(storage::measureSpace)));
         watchdog = new Watchdog(probes, context.clock());
         var _ = timer.scheduleWithFixedDelay(watchdog::poll, 0, PROBE_INTERVAL_MS, TimeUnit.MILLISECONDS);
@@ -128,7 +128,7 @@ final class BrokerMonitoring {
     }
 
     /** Only a journal that has written nothing since the last probe gets an extra fsync. */
-    private static Probe diskProbe(JournaledLogStore store) {
+    private static Probe diskProbe(LogDirectory store) {
         AtomicLong lastPosition = new AtomicLong(-1);
         return new Probe(Component.DISK, "the disk of " + store.directory(), () -> {
             long position = store.journalPosition();

@@ -18,14 +18,14 @@ import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.compaction.CleanerSettings;
 import dev.balsa.broker.partition.retention.TopicPolicies;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
+import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.RetentionSettings;
 import dev.balsa.broker.replication.time.ClusterClock;
 import dev.balsa.broker.security.SecuritySettings;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.LogStoreSettings;
-import dev.balsa.log.retention.RetentionPolicy;
-import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.proto.internal.v1.NodeState;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
@@ -47,7 +47,6 @@ public final class BrokerSettings {
     static final int TICK_MS = 50;
     private static final int EARLY_ELECTION_TICKS = 4;
     private static final int JOURNAL_BLOCK_BYTES = 4 << 10;
-    private static final int SEGMENT_INDEX_INTERVAL_BYTES = 16 << 10;
     private static final int MAX_PARTITIONS_PER_TOPIC = 2_000;
     private static final int MAX_PARTITIONS = 100_000;
     private static final int PRODUCER_ID_BLOCK = 1_000;
@@ -463,7 +462,7 @@ public final class BrokerSettings {
                         config.get(BrokerKeys.JOURNAL_FILES),
                         // Ignores the local segment.bytes: all replicas must roll at the same size until a committed
                         // entry changes it.
-                        new SegmentSettings(SegmentSettings.DEFAULT.segmentBytes(), SEGMENT_INDEX_INTERVAL_BYTES))
+                        SegmentSettings.DEFAULT)
                 .withPreallocatedJournal(config.get(BrokerKeys.JOURNAL_PREALLOCATE));
     }
 

@@ -10,11 +10,11 @@ import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
 import dev.balsa.broker.replication.store.StateStore;
-import dev.balsa.log.JournaledLogStore;
+import dev.balsa.log.DataDirectory;
+import dev.balsa.log.DirectorySet;
 import dev.balsa.log.LogDirectories;
-import dev.balsa.log.directory.DataDirectory;
-import dev.balsa.log.directory.DirectorySet;
-import dev.balsa.log.recovery.RecoveryReport;
+import dev.balsa.log.LogDirectory;
+import dev.balsa.log.RecoveryReport;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
@@ -83,7 +83,7 @@ record BrokerStorage(
             throw e;
         }
         StateStore state = opened.add("state store", await(opening));
-        logs.stores().forEach(BrokerStorage::logRecovery);
+        logs.directories().forEach(BrokerStorage::logRecovery);
         SnapshotFiles snapshots = new SnapshotFiles(dependencies.files(), path);
         StoredImage images = new StoredImage(state, snapshots, self);
         MetadataImage loaded = images.load();
@@ -161,7 +161,7 @@ record BrokerStorage(
         return logs.create(List.of(descriptor)).getFirst();
     }
 
-    private static void logRecovery(JournaledLogStore store) {
+    private static void logRecovery(LogDirectory store) {
         RecoveryReport report = store.recoveryReport();
         LOG.info(
                 "{}: recovered {} groups, {} journal frames, {} entries replayed into segments{}",

@@ -11,7 +11,7 @@ import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.broker.replication.time.SavedTime;
 import dev.balsa.common.net.Endpoint;
-import dev.balsa.log.JournaledLogStore;
+import dev.balsa.log.LogDirectory;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import dev.balsa.proto.internal.v1.NodeState;
 import dev.balsa.raft.ReplicaId;
@@ -55,7 +55,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
         faults = FaultInjection.of(settings, dependencies, opened);
         try {
             storage = BrokerStorage.open(settings, faults.dependencies(), opened);
-            List<JournaledLogStore> stores = storage.logs().stores();
+            List<LogDirectory> stores = storage.logs().directories();
             NodeState self = settings.nodeState(storage.self(), storage.controllers())
                     .setClusterId(storage.identity().clusterId())
                     .addAllInitialControllers(storage.identity().initialControllers())
@@ -65,7 +65,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
                     .setId(dependencies.seeds().getAsLong())
                     .setTimeMs(dependencies.wallClock().millis())
                     .addAllPositions(stores.stream()
-                            .map(JournaledLogStore::recoveredJournalPosition)
+                            .map(LogDirectory::recoveredJournalPosition)
                             .toList())
                     .build();
             lineages = LineageStore.open(
@@ -74,7 +74,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
                     self,
                     start,
                     () -> stores.stream()
-                            .map(JournaledLogStore::journalPosition)
+                            .map(LogDirectory::journalPosition)
                             .toList());
             opened.onClose("directory lineages", lineages::flush);
             addresses =
@@ -184,7 +184,7 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
         Broker running = broker;
         if (running == null || !running.isReady()) {
             // The stored image may be older than the logs.
-            storage.logs().stores().forEach(store -> sets.addAll(store.recoveredVoters()));
+            storage.logs().directories().forEach(store -> sets.addAll(store.recoveredVoters()));
         }
         if (running != null) {
             MetadataImage image = running.image();

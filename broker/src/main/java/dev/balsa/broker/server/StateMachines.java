@@ -38,7 +38,7 @@ import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.common.error.ErrorReason;
-import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;

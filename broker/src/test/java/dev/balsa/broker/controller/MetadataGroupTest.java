@@ -16,6 +16,7 @@ import dev.balsa.broker.metadata.ClusterMembership;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
+import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.statemachine.Checkpoint;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.broker.replication.store.MemoryStateStore;
@@ -28,8 +29,6 @@ import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.retention.RetentionPlan;
-import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
@@ -298,7 +297,7 @@ class MetadataGroupTest {
         retention.policy(new RetentionPolicy(RetentionPolicy.UNLIMITED, 1_000, 1_000, Long.MAX_VALUE));
         group.run();
         group.commit(group.log.size());
-        group.segments.maintenance().plan(new RetentionPlan(0, 7));
+        group.segments.closedSegment(7, 1);
         controller.listener().onTick(nowNanos);
         group.run();
         List<Entry> appended = group.log.subList((int) group.committed, group.log.size());
@@ -306,7 +305,7 @@ class MetadataGroupTest {
                 List.of(EntryKind.ROLL, EntryKind.LOG_START),
                 appended.stream().map(Entry::kind).toList());
         assertEquals(7, ControlPayload.logStart(appended.getLast()));
-        group.segments.maintenance().plan(new RetentionPlan(0, 9));
+        group.segments.closedSegment(9, 1);
         controller.listener().onTick(nowNanos + 60 * SECOND);
         group.run();
         assertEquals(2, group.log.size() - group.committed, "no further entries until these are committed");

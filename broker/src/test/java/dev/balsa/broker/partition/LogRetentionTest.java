@@ -9,6 +9,7 @@ import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.Acks;
+import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.FakeLogMaintenance;
 import dev.balsa.broker.testing.ReplicaFixture;
@@ -16,8 +17,6 @@ import dev.balsa.broker.testing.ResultCaptor;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.entry.ControlPayload;
-import dev.balsa.log.retention.RetentionPlan;
-import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
@@ -32,7 +31,7 @@ class LogRetentionTest {
             new RetentionPolicy(1_000, -1, FakeLogMaintenance.SEGMENT_BYTES, 60_000);
 
     private final ReplicaFixture fixture = new ReplicaFixture();
-    private final FakeLogMaintenance maintenance = fixture.group.log().maintenance();
+    private final FakeLogMaintenance maintenance = fixture.group.log();
 
     private void append(int records) {
         for (int i = 0; i < records; i++) {
@@ -44,6 +43,10 @@ class LogRetentionTest {
     private void tickAfterMs(long ms) {
         fixture.clock.advanceMs(ms);
         fixture.group.tick(fixture.clock);
+    }
+
+    private long expiredMs() {
+        return fixture.clock.millis() - POLICY.retentionMs() - 1;
     }
 
     private List<Entry> controls() {
@@ -68,32 +71,34 @@ class LogRetentionTest {
 
     @Test
     void leaderProposesPlanAndRechecksOnlyOnceItIsStored() {
-        fixture.retention.policy(POLICY);
         fixture.group.leadReady(1);
         append(5);
-        maintenance.plan(new RetentionPlan(2 << 20, 3));
+        fixture.retention.policy(new RetentionPolicy(1_000, -1, 4 << 20, 60_000));
+        maintenance.closedSegment(3, expiredMs());
         tickAfterMs(1_000);
         assertEquals(
                 List.of(EntryKind.ROLL, EntryKind.LOG_START),
                 controls().stream().map(Entry::kind).toList());
-        assertEquals(2 << 20, ControlPayload.segmentBytes(controls().get(0)));
+        assertEquals(4 << 20, ControlPayload.segmentBytes(controls().get(0)));
         assertEquals(3, ControlPayload.logStart(controls().get(1)));
-        assertEquals(new FakeLogMaintenance.Check(POLICY, fixture.clock.millis()), maintenance.checks.getLast());
 
-        int checks = maintenance.checks.size();
+        int checks = maintenance.checks();
         tickAfterMs(20_000);
-        assertEquals(checks, maintenance.checks.size(), "not committed");
+        assertEquals(checks, maintenance.checks(), "not committed");
         fixture.group.commitAll();
         tickAfterMs(20_000);
-        assertEquals(checks, maintenance.checks.size(), "not in segments");
+        assertEquals(checks, maintenance.checks(), "not in segments");
         fixture.group.storeTo(fixture.group.entries().size());
         tickAfterMs(20_000);
-        assertEquals(checks + 1, maintenance.checks.size());
+        assertEquals(checks + 1, maintenance.checks());
+        // The fake's segment size stays the same, so the check has proposed the roll again.
+        fixture.group.commitAll();
+        fixture.group.storeTo(fixture.group.entries().size());
         tickAfterMs(TestRetention.SETTINGS.checkIntervalMs() - 1_000);
-        assertEquals(checks + 1, maintenance.checks.size(), "not due");
+        assertEquals(checks + 1, maintenance.checks(), "not due");
         fixture.retention.policy(new RetentionPolicy(5, 5, 1 << 20, 5));
         tickAfterMs(1_000);
-        assertEquals(checks + 2, maintenance.checks.size(), "a policy change applies immediately");
+        assertEquals(checks + 2, maintenance.checks(), "a policy change applies immediately");
     }
 
     @Test
@@ -109,20 +114,31 @@ class LogRetentionTest {
 
         fixture.group.commitAll();
         tickAfterMs(1_000);
-        assertEquals(List.of(), maintenance.checks, "a check would repeat the roll until it is in a segment");
+        assertEquals(0, maintenance.checks(), "a check would repeat the roll until it is in a segment");
     }
 
     @Test
     void onlyCaughtUpLeaderRunsRetention() {
         fixture.retention.policy(POLICY);
-        maintenance.plan(new RetentionPlan(0, 3));
+        maintenance.agedSegments(3, expiredMs());
         tickAfterMs(1_000);
         fixture.group.lead(1);
         tickAfterMs(1_000);
-        assertEquals(List.of(), maintenance.checks);
+        assertEquals(0, maintenance.checks());
         fixture.group.commitAll();
         tickAfterMs(1_000);
         assertEquals(2, controls().size());
+    }
+
+    @Test
+    void keepsRecordsUntilTheyExpire() {
+        fixture.retention.policy(POLICY);
+        fixture.group.leadReady(1);
+        append(5);
+        maintenance.agedSegments(3, fixture.clock.millis());
+        tickAfterMs(POLICY.retentionMs());
+        assertEquals(1, maintenance.checks());
+        assertEquals(List.of(), controls());
     }
 
     @Test
@@ -130,7 +146,7 @@ class LogRetentionTest {
         fixture.group.leadReady(1);
         append(3);
         tickAfterMs(60_000);
-        assertEquals(List.of(), maintenance.checks);
+        assertEquals(0, maintenance.checks());
     }
 
     /** Plans the deletion of three records, and returns the barrier that it waits for. */
@@ -139,7 +155,7 @@ class LogRetentionTest {
         fixture.group.leadReady(1);
         append(5);
         CompletableFuture<Boolean> barrier = fixture.retention.delayConfirmation();
-        maintenance.plan(new RetentionPlan(RetentionPlan.NONE, 3));
+        maintenance.closedSegment(3, expiredMs());
         tickAfterMs(1_000);
         assertEquals(List.of(), controls(), "the policy is not confirmed");
         return barrier;
@@ -148,7 +164,7 @@ class LogRetentionTest {
     @Test
     void deletesOnlyWhatWasDueBeforeThePolicyWasConfirmed() {
         CompletableFuture<Boolean> barrier = planDeletion();
-        maintenance.plan(new RetentionPlan(RetentionPlan.NONE, 5));
+        maintenance.closedSegment(5, expiredMs());
         tickAfterMs(20_000);
         barrier.complete(true);
         fixture.group.run();
@@ -171,7 +187,7 @@ class LogRetentionTest {
         fixture.group.run();
         assertEquals(List.of(), controls());
         fixture.retention.delayConfirmation().complete(true);
-        maintenance.plan(new RetentionPlan(RetentionPlan.NONE, 3));
+        maintenance.closedSegment(3, expiredMs());
         tickAfterMs(1_000);
         assertEquals(1, controls().size());
     }
@@ -181,12 +197,12 @@ class LogRetentionTest {
         fixture.retention.policy(POLICY);
         fixture.group.leadReady(1);
         fixture.group.rejectProposals(RejectReason.OVERLOADED);
-        maintenance.plan(new RetentionPlan(0, RetentionPlan.NONE));
+        maintenance.agedSegments(0, expiredMs());
         tickAfterMs(1_000);
         assertEquals(List.of(), controls());
         fixture.group.rejectProposals(null);
         fixture.group.storeTo(fixture.group.entries().size());
-        maintenance.plan(new RetentionPlan(0, RetentionPlan.NONE));
+        maintenance.agedSegments(0, expiredMs());
         tickAfterMs(TestRetention.SETTINGS.checkIntervalMs());
         assertEquals(1, controls().size());
     }

@@ -56,9 +56,9 @@ class ReadTest {
     @Test
     void onlyLeaderLogExpectsReaders() {
         fixture.group.leadReady(1);
-        assertTrue(fixture.group.log().maintenance().servesReaders());
+        assertTrue(fixture.group.log().servesReaders());
         fixture.group.follow(2, 3);
-        assertFalse(fixture.group.log().maintenance().servesReaders());
+        assertFalse(fixture.group.log().servesReaders());
     }
 
     /** Another thread writes the segments; read results must not depend on its progress. */

@@ -18,7 +18,7 @@ import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.ProducerStamp;
-import dev.balsa.log.compaction.CompactedPrefix;
+import dev.balsa.log.CompactedPrefix;
 import dev.balsa.raft.core.RejectReason;
 import java.io.IOException;
 import java.util.List;

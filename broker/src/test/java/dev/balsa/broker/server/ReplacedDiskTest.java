@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.io.NioFileIo;
+import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ListReplicasRequest;
 import dev.balsa.proto.v1.ReplicaStatus;

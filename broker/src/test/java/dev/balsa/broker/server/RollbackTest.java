@@ -3,11 +3,11 @@ package dev.balsa.broker.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.log.StoreInspection;
-import dev.balsa.log.directory.Provisioning;
+import dev.balsa.log.Provisioning;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.io.NioFileIo;
 import dev.balsa.log.io.ReadOnlyFileIo;
+import dev.balsa.log.store.StoreInspection;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.broker.security.BrokerSecurity;
+import dev.balsa.log.DataDirectory;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.crash.CrashFs;
-import dev.balsa.log.directory.DataDirectory;
-import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.raft.runtime.GroupMessage;
 import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;

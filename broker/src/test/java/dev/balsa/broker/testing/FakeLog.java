@@ -1,6 +1,6 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.log.compaction.CompactedLog;
+import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.StoredEntries;
@@ -8,13 +8,11 @@ import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.ForwardingFileIo;
 import dev.balsa.log.io.SyncFailedException;
-import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.RecoveredLog;
-import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,23 +20,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** An in-memory log that holds only the entries that a test stores explicitly. */
-public final class FakeLog implements PartitionLog {
+public final class FakeLog extends FakeLogMaintenance {
     public static final Path DIRECTORY = Path.of("/data/topics/fake-0");
 
     /** Holds the compacted prefix only. */
     public final CrashFs disk = new CrashFs(1);
 
-    private final CompactedLog compacted = new CompactedLog(new FaultyDisk(), DIRECTORY, new RaftGroupId(1));
+    private final PrefixStore compacted = new PrefixStore(new FaultyDisk(), DIRECTORY, new RaftGroupId(1));
     private boolean failsSync;
     private final GroupDescriptor descriptor;
     private final List<Entry> stored = new ArrayList<>();
-    private final FakeLogMaintenance maintenance;
     private volatile boolean broken;
     private volatile long startOffset;
 
     public FakeLog(GroupDescriptor descriptor) {
         this.descriptor = descriptor;
-        this.maintenance = new FakeLogMaintenance(() -> SnapshotMetadata.initial(descriptor.initialConfiguration()));
     }
 
     /** Simulates the deletion of segments before this offset. */
@@ -146,12 +142,7 @@ public final class FakeLog implements PartitionLog {
     }
 
     @Override
-    public FakeLogMaintenance maintenance() {
-        return maintenance;
-    }
-
-    @Override
-    public CompactedLog compacted() {
+    public PrefixStore compacted() {
         return compacted;
     }
 }

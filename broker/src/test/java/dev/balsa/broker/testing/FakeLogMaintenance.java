@@ -1,39 +1,41 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.log.replica.LogMaintenance;
-import dev.balsa.log.retention.RetentionPlan;
-import dev.balsa.log.retention.RetentionPolicy;
-import dev.balsa.log.segment.CorruptRange;
-import dev.balsa.log.segment.SegmentExtent;
+import dev.balsa.log.CorruptRange;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.SegmentExtent;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
 
-/** Returns scripted retention plans and records the calls it receives. */
-public final class FakeLogMaintenance implements LogMaintenance {
+/** The part of {@link FakeLog} that retention uses: returns scripted segments and records the calls it receives. */
+public abstract class FakeLogMaintenance implements PartitionLog {
     public static final long SEGMENT_BYTES = 2 << 20;
-    public static final RetentionPlan NOTHING = new RetentionPlan(RetentionPlan.NONE, RetentionPlan.NONE);
 
-    /** The arguments of one retention check. */
-    public record Check(RetentionPolicy policy, long nowMs) {}
-
-    public final List<Check> checks = new ArrayList<>();
-    private final Supplier<SnapshotMetadata> prefix;
-    private RetentionPlan plan = NOTHING;
+    private List<SegmentExtent> extents = List.of();
+    private int checks;
     private long retainedFromIndex = Long.MAX_VALUE;
     private long bytesPendingDeletion;
     private long deletedOffset;
     private boolean servesReaders = true;
 
-    FakeLogMaintenance(Supplier<SnapshotMetadata> prefix) {
-        this.prefix = prefix;
+    /** For the next check only: a closed segment of 1 GiB that ends at this offset, and an empty active one. */
+    public void closedSegment(long endOffset, long appendTimeMs) {
+        extents = List.of(
+                new SegmentExtent(0, endOffset, 1 << 30, appendTimeMs, appendTimeMs),
+                new SegmentExtent(endOffset, endOffset, SEGMENT_BYTES, 0, 0));
     }
 
-    /** Sets the plan for the next check only. */
-    public void plan(RetentionPlan next) {
-        plan = next;
+    /** Like {@link #closedSegment}, but the active segment has a record of the same age. */
+    public void agedSegments(long endOffset, long appendTimeMs) {
+        closedSegment(endOffset, appendTimeMs);
+        extents = List.of(
+                extents.getFirst(),
+                new SegmentExtent(endOffset, endOffset + 1, SEGMENT_BYTES, appendTimeMs, appendTimeMs));
+    }
+
+    /** The number of retention checks so far. */
+    public int checks() {
+        return checks;
     }
 
     public void bytesPendingDeletion(long bytes) {
@@ -49,10 +51,10 @@ public final class FakeLogMaintenance implements LogMaintenance {
     }
 
     @Override
-    public RetentionPlan retention(RetentionPolicy policy, long nowMs, long plausibleUntilMs) {
-        checks.add(new Check(policy, nowMs));
-        RetentionPlan now = plan;
-        plan = NOTHING;
+    public List<SegmentExtent> retentionExtents() {
+        checks++;
+        List<SegmentExtent> now = extents;
+        extents = List.of();
         return now;
     }
 
@@ -99,11 +101,6 @@ public final class FakeLogMaintenance implements LogMaintenance {
     }
 
     @Override
-    public long sizeBytes() {
-        return 0;
-    }
-
-    @Override
     public long bytesPendingDeletion() {
         return bytesPendingDeletion;
     }
@@ -114,15 +111,12 @@ public final class FakeLogMaintenance implements LogMaintenance {
     }
 
     @Override
-    public void requestScrub() {}
-
-    @Override
     public List<CorruptRange> repair(List<Entry> entries) {
         return List.of();
     }
 
     @Override
     public SnapshotMetadata snapshotMetadata() {
-        return prefix.get();
+        return SnapshotMetadata.initial(descriptor().initialConfiguration());
     }
 }

@@ -4,11 +4,11 @@ import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.server.BrokerNetwork;
 import dev.balsa.broker.server.BrokerPlatform;
-import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.io.FileIo;
-import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
@@ -68,7 +68,9 @@ final class SimulatedPlatform implements BrokerPlatform {
     /** Returns the log stores; empty until they are opened. */
     List<JournaledLogStore> stores() {
         LogDirectories open = logs;
-        return open == null ? List.of() : open.stores();
+        return open == null
+                ? List.of()
+                : open.directories().stream().map(JournaledLogStore.class::cast).toList();
     }
 
     @Override

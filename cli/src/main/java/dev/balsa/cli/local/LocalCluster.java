@@ -3,7 +3,7 @@ package dev.balsa.cli.local;
 import dev.balsa.broker.server.DecommissionMarker;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.log.directory.Provisioning;
+import dev.balsa.log.Provisioning;
 import dev.balsa.log.io.NioFileIo;
 import java.io.IOException;
 import java.io.Reader;

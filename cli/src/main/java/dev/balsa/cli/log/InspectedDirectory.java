@@ -1,8 +1,8 @@
 package dev.balsa.cli.log;
 
-import dev.balsa.log.StoreInspection;
-import dev.balsa.log.StoreInspection.Replica;
 import dev.balsa.log.io.ReadOnlyFileIo;
+import dev.balsa.log.store.StoreInspection;
+import dev.balsa.log.store.StoreInspection.Replica;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

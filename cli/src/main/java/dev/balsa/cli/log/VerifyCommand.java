@@ -2,10 +2,10 @@ package dev.balsa.cli.log;
 
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
-import dev.balsa.log.StoreInspection;
-import dev.balsa.log.StoreInspection.Replica;
 import dev.balsa.log.journal.JournalInspection;
 import dev.balsa.log.segment.SegmentInspection;
+import dev.balsa.log.store.StoreInspection;
+import dev.balsa.log.store.StoreInspection.Replica;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,7 @@
 package dev.balsa.log.compaction;
 
+import dev.balsa.log.CompactedFile;
+import dev.balsa.log.entry.CompactedFrames;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;

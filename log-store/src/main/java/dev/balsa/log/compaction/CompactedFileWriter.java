@@ -1,5 +1,7 @@
 package dev.balsa.log.compaction;
 
+import dev.balsa.log.CompactedFile;
+import dev.balsa.log.CompactedLog;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.log.io.FileHandle;
@@ -12,11 +14,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.zip.CRC32C;
 
-/**
- * Writes one compacted file, which has no effect until a manifest lists it. Not thread-safe, and unusable after a
- * failure.
- */
-public final class CompactedFileWriter implements AutoCloseable {
+/** Writes the frames of one compacted file, and then its index. */
+final class CompactedFileWriter implements CompactedLog.Writer {
     private static final int BUFFER_BYTES = 256 << 10;
 
     /** Small fsyncs keep the journal's own from queueing behind a whole file. */
@@ -54,7 +53,7 @@ public final class CompactedFileWriter implements AutoCloseable {
         this.handle = io.create(path);
     }
 
-    /** @param tombstoneOffset of the batch's first tombstone, or {@link CompactedFile#NO_TOMBSTONE} */
+    @Override
     public void append(StoredEntry entry, long tombstoneOffset) throws IOException {
         EntryHeader header = entry.header();
         if (header.baseOffset() < nextOffset) {
@@ -76,15 +75,17 @@ public final class CompactedFileWriter implements AutoCloseable {
         firstTombstoneOffset = Math.min(firstTombstoneOffset, tombstoneOffset);
     }
 
+    @Override
     public long dataBytes() {
         return dataBytes;
     }
 
+    @Override
     public long firstAppendTimeMs() {
         return firstAppendTimeMs;
     }
 
-    /** Writes the index, makes the content durable and closes the file. */
+    @Override
     public CompactedFile finish() throws IOException {
         for (IndexRow row : rows) {
             put(row.encode());
@@ -135,7 +136,6 @@ public final class CompactedFileWriter implements AutoCloseable {
         }
     }
 
-    /** Deletes the file unless it was finished. */
     @Override
     public void close() throws IOException {
         if (!isFinished) {

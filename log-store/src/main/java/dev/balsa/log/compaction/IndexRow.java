@@ -1,5 +1,6 @@
 package dev.balsa.log.compaction;
 
+import dev.balsa.log.CompactedFile;
 import dev.balsa.log.entry.CorruptEntryException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -14,8 +15,8 @@ record IndexRow(long baseOffset, long position, long maxTimestampBeforeMs) {
     /** The first frame has a row, and so has each frame that starts at least this far after the previous row. */
     static final int INTERVAL_BYTES = 16 << 10;
 
-    private static final int CHECKED_BYTES = 3 * Long.BYTES;
-    static final int BYTES = CHECKED_BYTES + Integer.BYTES;
+    static final int BYTES = CompactedFile.INDEX_ROW_BYTES;
+    private static final int CHECKED_BYTES = BYTES - Integer.BYTES;
 
     ByteBuffer encode() {
         ByteBuffer row =

@@ -1,5 +1,7 @@
 package dev.balsa.log.compaction;
 
+import dev.balsa.log.CompactedFile;
+import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.io.FileIo;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -25,14 +25,6 @@ public record StoreLayout(Path root) {
     private static final Pattern TOPIC = Pattern.compile("[a-zA-Z0-9._-]{1,249}");
     private static final int MAX_NAME_BYTES = 255;
 
-    Path identity() {
-        return root.resolve("balsa.properties");
-    }
-
-    Path lock() {
-        return root.resolve("balsa.lock");
-    }
-
     public Path journal() {
         return root.resolve("journal");
     }

@@ -1,4 +1,4 @@
-/** Data directories: layout, identity, locking, formatting and the disk space reserve. */
+/** The layout of a data directory, its groups' meta files and its disk space reserve. */
 @NullMarked
 package dev.balsa.log.directory;
 

@@ -1,11 +1,11 @@
 package dev.balsa.log.recovery;
 
+import dev.balsa.log.CorruptRange;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.journal.JournalRecord;
 import dev.balsa.log.journal.JournalRecovery;
 import dev.balsa.log.replica.CheckpointedLog;
 import dev.balsa.log.replica.EntryTail;
-import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.log.segment.EntryRefs;
 import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPool;

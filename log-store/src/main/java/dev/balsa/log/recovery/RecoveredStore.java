@@ -1,6 +1,8 @@
 package dev.balsa.log.recovery;
 
-import dev.balsa.log.directory.DataDirectory;
+import dev.balsa.log.DataDirectory;
+import dev.balsa.log.RecoveryReport;
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ParallelIo;
@@ -8,7 +10,6 @@ import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalRecovery;
 import dev.balsa.log.journal.JournalSettings;
 import dev.balsa.log.segment.SegmentPool;
-import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.RecoveredLog;
 import java.io.IOException;

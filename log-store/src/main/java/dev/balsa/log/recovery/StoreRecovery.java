@@ -1,5 +1,6 @@
 package dev.balsa.log.recovery;
 
+import dev.balsa.log.RecoveryReport;
 import dev.balsa.log.directory.MetaFile;
 import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileIo;
@@ -124,7 +125,7 @@ final class StoreRecovery {
                 journal.isTorn(),
                 replays.values().stream().mapToLong(GroupReplay::storedEntries).sum(),
                 orphans,
-                journal.corruption(),
+                journal.corruption().size(),
                 replays.values().stream()
                         .flatMap(replay -> replay.corruption().stream())
                         .toList());

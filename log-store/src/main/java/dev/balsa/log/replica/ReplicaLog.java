@@ -1,14 +1,13 @@
 package dev.balsa.log.replica;
 
-import dev.balsa.log.compaction.CompactedLog;
-import dev.balsa.log.compaction.CompactedPrefix;
+import dev.balsa.log.CompactedPrefix;
+import dev.balsa.log.CorruptRange;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.StoredEntries;
-import dev.balsa.log.retention.RetentionPlan;
-import dev.balsa.log.retention.RetentionPolicy;
-import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.log.segment.LogPrefix;
-import dev.balsa.log.segment.SegmentExtent;
 import dev.balsa.log.segment.SegmentedLog;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
@@ -32,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * thread applies durable writes ({@link JournalState}), and the background thread moves entries to segments ({@link
  * SegmentState}).
  */
-public final class ReplicaLog implements PartitionLog, LogMaintenance {
+public final class ReplicaLog implements PartitionLog {
     /** Callbacks into the owning store. */
     public interface Host {
         /** Signals that there may be entries to store and a commit hint to write. Thread-safe, non-blocking. */
@@ -52,7 +51,7 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     final GroupDescriptor descriptor;
     final EntryTail tail;
     final Host host;
-    final CompactedLog compacted;
+    final PrefixStore compacted;
 
     private final SubmitState submitState;
     private final JournalState journalState;
@@ -103,7 +102,7 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     public ReplicaLog(
             GroupDescriptor descriptor,
             SegmentedLog segments,
-            CompactedLog compacted,
+            PrefixStore compacted,
             EntryTail tail,
             RecoveredLog recovered,
             long neededLsn,
@@ -246,7 +245,7 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     }
 
     @Override
-    public CompactedLog compacted() {
+    public PrefixStore compacted() {
         return compacted;
     }
 
@@ -287,15 +286,8 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
     }
 
     @Override
-    public LogMaintenance maintenance() {
-        return this;
-    }
-
-    @Override
-    public RetentionPlan retention(RetentionPolicy policy, long nowMs, long plausibleUntilMs) {
-        SegmentedLog log = segments;
-        List<SegmentExtent> extents = missingCompactedOffset() > 0 ? List.of() : withPrefix(log.extents());
-        return RetentionPlan.of(extents, policy, startOffset(), log.effectiveSegmentBytes(), nowMs, plausibleUntilMs);
+    public List<SegmentExtent> retentionExtents() {
+        return missingCompactedOffset() > 0 ? List.of() : withPrefix(segments.extents());
     }
 
     /** Substitutes the compacted prefix for the closed segments that it covers. */
@@ -328,7 +320,6 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
         return segments.effectiveSegmentBytes();
     }
 
-    @Override
     public long sizeBytes() {
         return segments.sizeBytes() + compacted.prefix().sizeBytes();
     }
@@ -358,7 +349,7 @@ public final class ReplicaLog implements PartitionLog, LogMaintenance {
         return all;
     }
 
-    @Override
+    /** Schedules a priority scrub of this log after a failed read. */
     public void requestScrub() {
         corruptionSuspected = true;
         host.requestScrub(this);

@@ -1,6 +1,6 @@
 package dev.balsa.log.replica;
 
-import dev.balsa.log.compaction.CompactedLog;
+import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.directory.MetaFile;
 import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileIo;
@@ -109,7 +109,7 @@ public final class ReplicaRegistry {
         return new ReplicaLog(
                 descriptor,
                 segments,
-                new CompactedLog(io, directory, descriptor.group()),
+                new PrefixStore(io, directory, descriptor.group()),
                 new EntryTail(tailBytes),
                 RecoveredLog.empty(descriptor.initialConfiguration()),
                 Long.MAX_VALUE,

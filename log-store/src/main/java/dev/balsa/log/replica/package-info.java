@@ -1,5 +1,6 @@
-/** The log of one Raft replica. Other modules use it through {@code PartitionLog} and {@code LogMaintenance}. */
+/** The log of one Raft replica. Other modules use it through {@code PartitionLog}. */
 @NullMarked
 package dev.balsa.log.replica;
 
+import dev.balsa.log.PartitionLog;
 import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,6 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.CorruptRange;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

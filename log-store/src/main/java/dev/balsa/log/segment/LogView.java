@@ -1,5 +1,6 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;

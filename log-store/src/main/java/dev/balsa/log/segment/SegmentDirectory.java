@@ -1,5 +1,6 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import java.io.IOException;

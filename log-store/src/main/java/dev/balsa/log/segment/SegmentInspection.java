@@ -1,5 +1,7 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.CorruptRange;
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.RaftGroupId;

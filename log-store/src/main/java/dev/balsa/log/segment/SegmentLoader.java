@@ -1,5 +1,6 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.CorruptRange;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;

@@ -1,5 +1,6 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ParallelIo;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.CorruptRange;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;

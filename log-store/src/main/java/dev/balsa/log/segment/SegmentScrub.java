@@ -1,5 +1,6 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.CorruptRange;
 import dev.balsa.log.io.FileHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;

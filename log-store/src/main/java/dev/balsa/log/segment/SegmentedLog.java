@@ -1,5 +1,7 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.CorruptRange;
+import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.io.FileHandle;

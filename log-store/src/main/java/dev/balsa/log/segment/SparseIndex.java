@@ -1,5 +1,6 @@
 package dev.balsa.log.segment;
 
+import dev.balsa.log.SegmentSettings;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 

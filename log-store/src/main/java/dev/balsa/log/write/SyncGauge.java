@@ -1,5 +1,6 @@
 package dev.balsa.log.write;
 
+import dev.balsa.log.SyncTimes;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -3,6 +3,7 @@ package dev.balsa.log.segment;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;

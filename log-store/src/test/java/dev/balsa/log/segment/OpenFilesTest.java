@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.DiskOperation;
 import java.io.IOException;

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.log.CorruptRange;
+import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.io.FileHandle;

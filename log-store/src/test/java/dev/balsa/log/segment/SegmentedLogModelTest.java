@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.crash.PowerCut;

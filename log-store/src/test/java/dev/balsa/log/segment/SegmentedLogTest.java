@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.entry.EntryFrame;

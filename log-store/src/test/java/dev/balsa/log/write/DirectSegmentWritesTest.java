@@ -7,13 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.LogStoreSettings;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.StoreFixture;
-import dev.balsa.log.StoreInspection;
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.journal.CorruptJournalException;
-import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.segment.SegmentInspection;
-import dev.balsa.log.segment.SegmentSettings;
+import dev.balsa.log.store.StoreInspection;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.HardState;
@@ -37,7 +37,7 @@ class DirectSegmentWritesTest {
     private long lastIndex;
 
     DirectSegmentWritesTest(boolean servesReaders) throws IOException {
-        log.maintenance().setServesReaders(servesReaders);
+        log.setServesReaders(servesReaders);
         lastIndex = fillUntilCheckpoint(fixture, log, ENTRY_BYTES);
     }
 
@@ -139,7 +139,7 @@ class DirectSegmentWritesTest {
 
     @Test
     void newLeaderUsesPageCacheImmediately() {
-        log.maintenance().setServesReaders(true);
+        log.setServesReaders(true);
         log.onCommitted(append().index());
         fixture.runUntilIdle();
         long before = fixture.disk.count(DiskOperation.WRITE);

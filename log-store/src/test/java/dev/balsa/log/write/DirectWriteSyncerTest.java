@@ -2,6 +2,7 @@ package dev.balsa.log.write;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.FileHandle;
@@ -11,7 +12,6 @@ import dev.balsa.log.io.ParallelIo;
 import dev.balsa.log.segment.DirectSegmentWriter;
 import dev.balsa.log.segment.SegmentPool;
 import dev.balsa.log.segment.SegmentPosition;
-import dev.balsa.log.segment.SegmentSettings;
 import dev.balsa.log.segment.SegmentedLog;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;

@@ -3,14 +3,14 @@ package dev.balsa.log.write;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.log.LogStoreSettings;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.StoreFixture;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ForwardingFileHandle;
 import dev.balsa.log.io.ForwardingFileIo;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.segment.SegmentSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

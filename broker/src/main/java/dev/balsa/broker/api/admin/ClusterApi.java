@@ -14,10 +14,10 @@ import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
-import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
+import dev.balsa.log.LogDirectory;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.log.StoreStats;
-import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.proto.v1.DataDirectoryStatus;
 import dev.balsa.proto.v1.DescribeReplicationRequest;
 import dev.balsa.proto.v1.DescribeReplicationResponse;
@@ -114,7 +114,7 @@ public final class ClusterApi {
         accessControl.of(context).require(AclOperation.DESCRIBE, Resource.CLUSTER);
         return ListDataDirectoriesResponse.newBuilder()
                 .addAllDirectories(
-                        logs.stores().stream().map(ClusterApi::directory).toList())
+                        logs.directories().stream().map(ClusterApi::directory).toList())
                 .build();
     }
 
@@ -143,16 +143,13 @@ public final class ClusterApi {
                 .build();
     }
 
-    private static DataDirectoryStatus directory(JournaledLogStore store) {
-        int corruptRanges = store.corruptLogs().stream()
-                .mapToInt(log -> log.maintenance().corruption().size())
-                .sum();
+    private static DataDirectoryStatus directory(LogDirectory store) {
         StoreStats stats = store.stats();
         return DataDirectoryStatus.newBuilder()
                 .setPath(store.directory().toString())
                 .setState(store.health().name())
                 .setReplicas(store.groupCount())
-                .setCorruptRanges(corruptRanges)
+                .setCorruptRanges(store.corruption().size())
                 .setSyncs(stats.frames())
                 .setSyncMicros(TimeUnit.NANOSECONDS.toMicros(store.syncNanos()))
                 .setJournalBytes(stats.writtenBytes())

@@ -4,8 +4,8 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.replication.DiskStats;
-import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
+import dev.balsa.log.LogDirectory;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
@@ -93,8 +93,8 @@ public final class BrokerInspector {
         private final String topic;
         private final long deadlineNanos = clock.nanos() + TIMEOUT.toNanos();
         private final long metadataVersion = sources.metadata().image().version();
-        private final List<Future<Void>> syncs = sources.logs().stores().stream()
-                .map(JournaledLogStore::probeSync)
+        private final List<Future<Void>> syncs = sources.logs().directories().stream()
+                .map(LogDirectory::probeSync)
                 .toList();
         private final Map<Integer, CompletableFuture<Boolean>> pings = new TreeMap<>();
         private final Map<RaftGroupId, ReplicationProbe> probes = new ConcurrentHashMap<>();

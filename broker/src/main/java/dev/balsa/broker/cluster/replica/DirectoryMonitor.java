@@ -1,9 +1,9 @@
 package dev.balsa.broker.cluster.replica;
 
-import dev.balsa.log.JournaledLogStore;
+import dev.balsa.log.CorruptRange;
+import dev.balsa.log.LogDirectory;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.log.StoreStats;
-import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.Collection;
 import java.util.HashSet;
@@ -20,7 +20,7 @@ public final class DirectoryMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryMonitor.class);
     private static final long CORRUPTION_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    private final JournaledLogStore store;
+    private final LogDirectory store;
     private final MonotonicClock clock;
 
     private StoreHealth loggedHealth = StoreHealth.OPEN;
@@ -29,7 +29,7 @@ public final class DirectoryMonitor {
     private long loggedScrubPasses;
     private volatile List<CorruptRange> corruptRanges = List.of();
 
-    public DirectoryMonitor(JournaledLogStore store, MonotonicClock clock) {
+    public DirectoryMonitor(LogDirectory store, MonotonicClock clock) {
         this.store = store;
         this.clock = clock;
         this.nextCheckNanos = clock.nanos();
@@ -47,9 +47,7 @@ public final class DirectoryMonitor {
         if (nowNanos - nextCheckNanos >= 0) {
             nextCheckNanos = nowNanos + CORRUPTION_CHECK_NANOS;
             checkScrubProgress();
-            checkCorruption(store.corruptLogs().stream()
-                    .flatMap(log -> log.maintenance().corruption().stream())
-                    .toList());
+            checkCorruption(store.corruption());
         }
     }
 

@@ -5,9 +5,9 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.replication.DiskStats;
+import dev.balsa.log.CorruptRange;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.StoreHealth;
-import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -47,7 +47,7 @@ public final class DiskMonitor {
         this.logs = logs;
         this.stateFailure = stateFailure;
         this.fatal = fatal;
-        this.directories = logs.stores().stream()
+        this.directories = logs.directories().stream()
                 .map(store -> new DirectoryMonitor(store, clock))
                 .toList();
         this.repair = new RangeRepair(

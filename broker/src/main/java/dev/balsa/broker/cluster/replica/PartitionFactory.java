@@ -5,7 +5,7 @@ import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.replication.statemachine.ReplicaFactory;
-import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import java.io.IOException;

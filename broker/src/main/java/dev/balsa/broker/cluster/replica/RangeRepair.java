@@ -1,8 +1,8 @@
 package dev.balsa.broker.cluster.replica;
 
+import dev.balsa.log.CorruptRange;
 import dev.balsa.log.LogDirectories;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.segment.CorruptRange;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -75,7 +75,7 @@ public final class RangeRepair {
     }
 
     private void repair(PartitionLog log) {
-        List<CorruptRange> remaining = log.maintenance().corruption();
+        List<CorruptRange> remaining = log.corruption();
         while (true) {
             CorruptRange first = firstWithEntries(remaining);
             if (first == null) {
@@ -104,7 +104,7 @@ public final class RangeRepair {
         for (int broker : peers.apply(group)) {
             try {
                 List<Entry> read = entries.read(broker, group, range.firstIndex(), range.lastIndex());
-                List<CorruptRange> remaining = log.maintenance().repair(read);
+                List<CorruptRange> remaining = log.repair(read);
                 long lastIndex = read.getLast().index();
                 LOG.info(
                         "{}: repaired entries {} to {} from broker {}",

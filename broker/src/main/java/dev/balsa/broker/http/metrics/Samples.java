@@ -1,6 +1,6 @@
 package dev.balsa.broker.http.metrics;
 
-import dev.balsa.log.write.SyncTimes;
+import dev.balsa.log.SyncTimes;
 import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSnapshot;

@@ -1,8 +1,8 @@
 package dev.balsa.broker.http.metrics;
 
 import dev.balsa.broker.replication.DiskStats;
-import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogDirectories;
+import dev.balsa.log.LogDirectory;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.log.StoreStats;
 import java.io.File;
@@ -32,7 +32,7 @@ public final class StorageMetrics implements MetricSource {
 
     /** Reads the free space for later scrapes. Blocks if a file system hangs. */
     public void measureSpace() {
-        for (JournaledLogStore store : logs.stores()) {
+        for (LogDirectory store : logs.directories()) {
             File directory = store.directory().toFile();
             space.put(store.directory(), new Space(directory.getUsableSpace(), directory.getTotalSpace()));
         }
@@ -40,19 +40,19 @@ public final class StorageMetrics implements MetricSource {
 
     @Override
     public void collect(Samples samples) {
-        logs.stores().forEach(store -> collect(samples, store));
+        logs.directories().forEach(store -> collect(samples, store));
         DiskStats stats = disk.get();
         samples.add(Metric.LOG_CORRUPT_RANGES, stats.corruptRanges());
         samples.add(Metric.LOG_REPAIRED_RANGES, (double) stats.repairedRanges());
 
         Map<List<String>, Long> sizes = new HashMap<>();
-        for (JournaledLogStore store : logs.stores()) {
+        for (LogDirectory store : logs.directories()) {
             store.bytesByTopic().forEach((topic, bytes) -> sizes.merge(List.of(topic), bytes, Long::sum));
         }
         samples.addLargest(Metric.LOG_SIZE_BYTES, sizes, maxTopics);
     }
 
-    private void collect(Samples samples, JournaledLogStore store) {
+    private void collect(Samples samples, LogDirectory store) {
         String directory = store.directory().toString();
         StoreStats stats = store.stats();
         samples.add(Metric.LOG_FSYNC_DURATION_SECONDS, store.syncTimes(), directory);

@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.compaction;
 
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.retention.RetentionPolicy;
+import dev.balsa.broker.replication.retention.RetentionPolicy;
+import dev.balsa.log.PartitionLog;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,10 +1,10 @@
 package dev.balsa.broker.partition.compaction;
 
+import dev.balsa.broker.replication.retention.CompactionPolicy;
+import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.time.ClusterTime;
-import dev.balsa.log.compaction.CompactedPrefix;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.retention.CompactionPolicy;
-import dev.balsa.log.retention.RetentionPolicy;
+import dev.balsa.log.CompactedPrefix;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -59,8 +59,8 @@ final class CleanerWork {
     /** Returns the offset up to which the prefix has to be copied from peers, or 0. */
     long transferOffset() {
         long endOffset = log.compacted().endOffset();
-        long offset = Math.max(replica.snapshotOffset(), log.maintenance().missingCompactedOffset());
-        if (failure != null && !log.maintenance().corruption().isEmpty()) {
+        long offset = Math.max(replica.snapshotOffset(), log.missingCompactedOffset());
+        if (failure != null && !log.corruption().isEmpty()) {
             // Peers that have compacted a corrupt segment can no longer repair it.
             offset = Math.max(offset, replica.target().boundaryOffset());
         }
@@ -68,13 +68,13 @@ final class CleanerWork {
             return offset;
         }
         // A pass drops the files below the log start, which needs no peer.
-        return log.compacted().isCorruptFrom(log.maintenance().deletedOffset()) ? endOffset : 0;
+        return log.compacted().isCorruptFrom(log.deletedOffset()) ? endOffset : 0;
     }
 
     /** Returns null if no pass is due. */
     CleaningPass.@Nullable Goal goal(CleanableReplica.Target target, ClusterTime time) {
         CompactedPrefix prefix = log.compacted().prefix();
-        long startOffset = Math.max(prefix.startOffset(), log.maintenance().deletedOffset());
+        long startOffset = Math.max(prefix.startOffset(), log.deletedOffset());
         long boundaryOffset = target.boundaryOffset() <= log.storedOffset()
                 ? Math.max(target.boundaryOffset(), prefix.endOffset())
                 : prefix.endOffset();

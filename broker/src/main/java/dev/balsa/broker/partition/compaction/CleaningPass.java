@@ -1,9 +1,9 @@
 package dev.balsa.broker.partition.compaction;
 
 import dev.balsa.common.record.InvalidBatchException;
-import dev.balsa.log.compaction.CompactedFile;
-import dev.balsa.log.compaction.CompactedLog;
-import dev.balsa.log.compaction.CompactedPrefix;
+import dev.balsa.log.CompactedFile;
+import dev.balsa.log.CompactedLog;
+import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.entry.StoredEntry;
@@ -29,7 +29,7 @@ final class CleaningPass implements AutoCloseable {
 
     /** Reads the replica's segments. */
     interface Segments {
-        /** As {@link dev.balsa.log.replica.PartitionLog#readFromOffset}. */
+        /** As {@link dev.balsa.log.PartitionLog#readFromOffset}. */
         StoredEntries read(long offset, int maxBytes) throws IOException;
     }
 

@@ -2,11 +2,11 @@ package dev.balsa.broker.partition.compaction;
 
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.CompactionState;
+import dev.balsa.broker.replication.retention.CompactionPolicy;
 import dev.balsa.broker.replication.retention.LogRetention;
 import dev.balsa.broker.replication.time.ClusterTime;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.retention.CompactionPolicy;
-import dev.balsa.log.segment.SegmentExtent;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.SegmentExtent;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.runtime.RaftGroup;
 
@@ -33,9 +33,9 @@ public final class CompactionTrigger implements LogRetention.Compaction {
         CompactionState committed = producers.compaction();
         // Segments may be ahead of the applied transactions, whose outcome decides what the cleaner keeps.
         long appliedOffset =
-                log.maintenance().segmentOffsetAt(Math.min(producers.appliedIndex(), replicatedIndex()) + 1);
+                log.segmentOffsetAt(Math.min(producers.appliedIndex(), replicatedIndex()) + 1);
         CompactionPlan.Log view = new CompactionPlan.Log(
-                SegmentExtent.withPlausibleTimes(log.maintenance().segmentExtents(), time.plausibleUntilMs()),
+                SegmentExtent.withPlausibleTimes(log.segmentExtents(), time.plausibleUntilMs()),
                 log.compacted().prefix(),
                 log.startOffset(),
                 Math.min(appliedOffset, producers.transactions().stableOffset(appliedOffset)));

@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition.compaction;
 
-import dev.balsa.log.retention.RetentionPolicy;
+import dev.balsa.broker.replication.retention.RetentionPolicy;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,8 +1,8 @@
 package dev.balsa.broker.partition.compaction;
 
 import dev.balsa.broker.replication.time.ClusterClock;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.log.io.SyncFailedException;
-import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.io.Closeable;
@@ -259,7 +259,7 @@ public final class LogCleaner implements AutoCloseable {
             } catch (IOException | RuntimeException e) {
                 // Retention removes segments without waiting for the pass.
                 if (e instanceof SyncFailedException
-                        || work.replica.log().maintenance().deletedOffset() <= goal.logStartOffset()) {
+                        || work.replica.log().deletedOffset() <= goal.logStartOffset()) {
                     onFailure(work, e);
                 }
             }

@@ -1,7 +1,7 @@
 package dev.balsa.broker.partition.compaction;
 
-import dev.balsa.log.compaction.CompactedLog;
-import dev.balsa.log.compaction.CompactedPrefix;
+import dev.balsa.log.CompactedLog;
+import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.entry.StoredEntry;
 import java.io.IOException;
 import java.util.List;

@@ -1,8 +1,7 @@
 package dev.balsa.broker.partition.compaction;
 
-import dev.balsa.log.compaction.CompactedFile;
-import dev.balsa.log.compaction.CompactedFileWriter;
-import dev.balsa.log.compaction.CompactedLog;
+import dev.balsa.log.CompactedFile;
+import dev.balsa.log.CompactedLog;
 import dev.balsa.log.entry.StoredEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -14,7 +13,7 @@ final class PrefixOutput implements AutoCloseable {
     private final CompactedLog log;
     private final FileLimits limits;
     private final List<CompactedFile> finished = new ArrayList<>();
-    private @Nullable CompactedFileWriter writer;
+    private CompactedLog.@Nullable Writer writer;
 
     PrefixOutput(CompactedLog log, FileLimits limits) {
         this.log = log;
@@ -57,7 +56,7 @@ final class PrefixOutput implements AutoCloseable {
     /** Deletes the unfinished file. Finished ones go with the next commit that does not list them. */
     @Override
     public void close() throws IOException {
-        CompactedFileWriter open = writer;
+        CompactedLog.Writer open = writer;
         writer = null;
         finished.clear();
         if (open != null) {

@@ -4,10 +4,10 @@ import dev.balsa.broker.partition.producerstate.AbortedTransactions;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.CompactionState;
 import dev.balsa.broker.partition.producerstate.ProducerSnapshots;
+import dev.balsa.broker.replication.retention.RetentionPolicy;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.StoredEntry;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
@@ -73,7 +73,7 @@ public final class ReplicaCompaction implements CleanableReplica, ProducerSnapsh
             return;
         }
         if (state.isCompacted()) {
-            log.maintenance().requireCompacted(state.compactedOffset());
+            log.requireCompacted(state.compactedOffset());
         }
         Target next = new Target(
                 state.boundaryOffset(),
@@ -138,9 +138,9 @@ public final class ReplicaCompaction implements CleanableReplica, ProducerSnapsh
     public void prepareToSend(SnapshotMetadata snapshot) throws IOException {
         update();
         boolean needsPrefix =
-                AppendState.after(snapshot).nextOffset() > log.maintenance().deletedOffset();
+                AppendState.after(snapshot).nextOffset() > log.deletedOffset();
         if ((needsPrefix && producers.appliedIndex() < recoveredIndex)
-                || log.maintenance().missingCompactedOffset() > 0) {
+                || log.missingCompactedOffset() > 0) {
             throw new IOException("the compacted records of " + group.id() + " are not available yet");
         }
     }

@@ -2,11 +2,8 @@ package dev.balsa.broker.replication.retention;
 
 import dev.balsa.broker.replication.time.ClusterClock;
 import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.ControlPayload;
-import dev.balsa.log.replica.PartitionLog;
-import dev.balsa.log.retention.CompactionPolicy;
-import dev.balsa.log.retention.RetentionPlan;
-import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.log.EntryKind;
@@ -109,7 +106,7 @@ public final class LogRetention {
      */
     public void onBecomeLeader() {
         RetentionPolicy current = log.storedOffset() == 0 ? policy.get().orElse(null) : null;
-        if (current != null && current.segmentBytes() != log.maintenance().segmentBytes()) {
+        if (current != null && current.segmentBytes() != log.segmentBytes()) {
             control.append(EntryKind.ROLL, ControlPayload.roll(current.segmentBytes()));
             awaitLastEntry();
         }
@@ -142,8 +139,13 @@ public final class LogRetention {
 
     private void check(RetentionPolicy current) {
         ClusterTime time = clock.now();
-        RetentionPlan plan =
-                log.maintenance().retention(current, time.expiryMs(current.retentionMs()), time.plausibleUntilMs());
+        RetentionPlan plan = RetentionPlan.of(
+                log.retentionExtents(),
+                current,
+                log.startOffset(),
+                log.segmentBytes(),
+                time.expiryMs(current.retentionMs()),
+                time.plausibleUntilMs());
         Compaction.Plan cleaning =
                 current.compaction() == null ? Compaction.Plan.NOTHING : compaction.plan(current.compaction(), time);
         if (plan.rolls() || cleaning.rolls()) {

@@ -1,7 +1,6 @@
 package dev.balsa.broker.replication.retention;
 
 import dev.balsa.broker.replication.time.ClusterClock;
-import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.RaftGroupId;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

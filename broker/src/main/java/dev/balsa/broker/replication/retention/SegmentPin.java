@@ -1,6 +1,6 @@
 package dev.balsa.broker.replication.retention;
 
-import dev.balsa.log.replica.LogMaintenance;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.concurrent.TimeUnit;
 
@@ -15,7 +15,7 @@ public final class SegmentPin {
     private static final int PEER_TIMEOUT_TICKS = 200;
 
     private final RaftGroup group;
-    private final LogMaintenance maintenance;
+    private final PartitionLog log;
     private final DerivedState state;
     private final long maxPinnedBytes;
     private long heldFromIndex;
@@ -25,9 +25,9 @@ public final class SegmentPin {
     /** False while the snapshot file is missing or corrupt although the log has been truncated. */
     private boolean coversLogStart;
 
-    public SegmentPin(RaftGroup group, LogMaintenance maintenance, DerivedState state, RetentionSettings settings) {
+    public SegmentPin(RaftGroup group, PartitionLog log, DerivedState state, RetentionSettings settings) {
         this.group = group;
-        this.maintenance = maintenance;
+        this.log = log;
         this.state = state;
         this.maxPinnedBytes = settings.maxPinnedBytes();
     }
@@ -45,9 +45,9 @@ public final class SegmentPin {
         hasPolled = true;
         lastPollNanos = nowNanos;
         long durableIndex = state.durableIndex();
-        long deletableBytes = maintenance.bytesPendingDeletion();
+        long deletableBytes = log.bytesPendingDeletion();
         coversLogStart = coversLogStart
-                || durableIndex >= maintenance.snapshotMetadata().id().index();
+                || durableIndex >= log.snapshotMetadata().id().index();
         isSettled = coversLogStart && deletableBytes == 0;
         if (!coversLogStart
                 || (deletableBytes > 0 && durableIndex < group.status().commitIndex())) {
@@ -56,7 +56,7 @@ public final class SegmentPin {
         long neededIndex = Math.min(durableIndex + 1, pinnedFromIndex(deletableBytes));
         if (neededIndex != heldFromIndex) {
             heldFromIndex = neededIndex;
-            maintenance.retainFrom(neededIndex);
+            log.retainFrom(neededIndex);
         }
     }
 

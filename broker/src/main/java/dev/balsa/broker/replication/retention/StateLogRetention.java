@@ -1,6 +1,6 @@
 package dev.balsa.broker.replication.retention;
 
-import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
 import dev.balsa.raft.log.Entry;
@@ -31,7 +31,7 @@ public final class StateLogRetention implements ControlLog {
         this.group = group;
         this.retention =
                 new LogRetention(group, log, this, dependencies.withoutBarrier(), LogRetention.Compaction.NONE);
-        this.pin = new SegmentPin(group, log.maintenance(), state, dependencies.settings());
+        this.pin = new SegmentPin(group, log, state, dependencies.settings());
     }
 
     /** Retention uses negative tokens; the state machine must use positive ones. */

@@ -1,6 +1,6 @@
 package dev.balsa.broker.replication.statemachine;
 
-import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import java.io.IOException;

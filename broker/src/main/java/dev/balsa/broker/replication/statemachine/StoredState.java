@@ -6,7 +6,7 @@ import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.replication.store.StateStore.Family;
-import dev.balsa.log.replica.PartitionLog;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
@@ -90,7 +90,7 @@ public abstract class StoredState<S> {
      * @return the index after which Raft must deliver entries
      */
     public final long attach(PartitionLog log) {
-        log.maintenance().retainFrom(snapshotIndex() + 1);
+        log.retainFrom(snapshotIndex() + 1);
         // A snapshot copied from another replica can be ahead of the log. The runtime skips entries that it covers.
         return Math.min(saved.index(), log.storedIndex());
     }

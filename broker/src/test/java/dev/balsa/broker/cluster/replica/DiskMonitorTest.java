@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.log.DataDirectory;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
-import dev.balsa.log.directory.DataDirectory;
+import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.io.NioFileIo;
-import dev.balsa.log.segment.SegmentSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -3,9 +3,9 @@ package dev.balsa.broker.partition.compaction;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.log.compaction.CompactedFile;
-import dev.balsa.log.compaction.CompactedLog;
-import dev.balsa.log.compaction.CompactedPrefix;
+import dev.balsa.log.CompactedFile;
+import dev.balsa.log.CompactedPrefix;
+import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.io.DiskFull;
@@ -142,7 +142,7 @@ class CompactionModelTest {
         }
 
         /** Returns the prefix's records after checking them against the log. */
-        private List<ModelLog.Item> check(CompactedLog files) throws IOException {
+        private List<ModelLog.Item> check(PrefixStore files) throws IOException {
             CompactedPrefix prefix = files.prefix();
             List<ModelLog.Item> held = new ArrayList<>();
             for (CompactedFile file : prefix.files()) {
@@ -189,7 +189,7 @@ class CompactionModelTest {
 
         private final class Replica {
             private CrashFs disk = new CrashFs(random.nextLong());
-            private CompactedLog files = new CompactedLog(disk, DIRECTORY, GROUP);
+            private PrefixStore files = new PrefixStore(disk, DIRECTORY, GROUP);
             private boolean checksImages = true;
 
             /** The end of the prefix as of the last commit, on which the deletion of segments relies. */
@@ -211,7 +211,7 @@ class CompactionModelTest {
 
             private void checkCrashImage() {
                 try {
-                    CompactedLog recovered = CompactedLog.open(disk.afterPowerCut(random), DIRECTORY, GROUP);
+                    PrefixStore recovered = PrefixStore.open(disk.afterPowerCut(random), DIRECTORY, GROUP);
                     assertTrue(recovered.endOffset() >= promisedOffset, "the prefix has shrunk");
                     check(recovered);
                     for (CompactedFile file : recovered.incoming().files()) {
@@ -237,7 +237,7 @@ class CompactionModelTest {
                     work.run();
                 } catch (PowerCutException cut) {
                     disk = fault == 0 ? disk.afterPowerCut(random) : disk.afterKill();
-                    files = CompactedLog.open(disk, DIRECTORY, GROUP);
+                    files = PrefixStore.open(disk, DIRECTORY, GROUP);
                     promisedOffset = files.endOffset();
                     watch();
                     count("crashes");

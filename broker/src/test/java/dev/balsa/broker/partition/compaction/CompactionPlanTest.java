@@ -3,11 +3,11 @@ package dev.balsa.broker.partition.compaction;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.partition.producerstate.CompactionState;
+import dev.balsa.broker.replication.retention.CompactionPolicy;
 import dev.balsa.broker.replication.time.ClusterTime;
-import dev.balsa.log.compaction.CompactedFile;
-import dev.balsa.log.compaction.CompactedPrefix;
-import dev.balsa.log.retention.CompactionPolicy;
-import dev.balsa.log.segment.SegmentExtent;
+import dev.balsa.log.CompactedFile;
+import dev.balsa.log.CompactedPrefix;
+import dev.balsa.log.SegmentExtent;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -5,16 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.testing.FakeLog;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
-import dev.balsa.log.compaction.CompactedFile;
-import dev.balsa.log.compaction.CompactedLog;
+import dev.balsa.log.CompactedFile;
+import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.retention.RetentionPolicy;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -43,7 +43,7 @@ class LogCleanerTest {
     private final LogCleaner cleaner =
             new LogCleaner(new CleanerSettings(1 << 16, MIB, 0), thread, clock, clock, () -> 1, fatalErrors::add);
     private final Replica replica = new Replica(1);
-    private final CompactedLog files = replica.log.compacted();
+    private final PrefixStore files = replica.log.compacted();
 
     @Test
     void aPassIsThrottled() {
@@ -90,7 +90,7 @@ class LogCleanerTest {
         thread.runFor(10_000);
         assertEquals(1, files.corruption().size());
 
-        replica.log.maintenance().deleteBefore(file.nextOffset());
+        replica.log.deleteBefore(file.nextOffset());
         thread.runFor(2_000);
         assertEquals(List.of(), files.corruption());
     }
@@ -110,7 +110,7 @@ class LogCleanerTest {
         assertEquals(0, files.scrub(MIB));
         assertEquals(
                 files.prefix(),
-                CompactedLog.open(replica.log.disk, FakeLog.DIRECTORY, new RaftGroupId(1))
+                PrefixStore.open(replica.log.disk, FakeLog.DIRECTORY, new RaftGroupId(1))
                         .prefix());
     }
 

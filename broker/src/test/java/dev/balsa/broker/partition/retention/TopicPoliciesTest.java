@@ -7,7 +7,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicDefaults;
-import dev.balsa.log.retention.RetentionPolicy;
+import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;

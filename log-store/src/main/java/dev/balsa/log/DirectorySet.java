@@ -1,6 +1,6 @@
-package dev.balsa.log.directory;
+package dev.balsa.log;
 
-import dev.balsa.log.directory.DataDirectory.Identity;
+import dev.balsa.log.DataDirectory.Identity;
 import dev.balsa.log.io.FileIo;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package dev.balsa.log.directory;
+package dev.balsa.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

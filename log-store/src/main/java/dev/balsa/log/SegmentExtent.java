@@ -1,4 +1,4 @@
-package dev.balsa.log.segment;
+package dev.balsa.log;
 
 import java.util.ArrayList;
 import java.util.List;

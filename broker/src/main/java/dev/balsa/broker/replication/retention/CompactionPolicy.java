@@ -1,4 +1,4 @@
-package dev.balsa.log.retention;
+package dev.balsa.broker.replication.retention;
 
 /**
  * The options of a compacted topic. Ages count from the append time.

@@ -1,11 +1,8 @@
-package dev.balsa.log.compaction;
+package dev.balsa.log;
 
-import dev.balsa.log.segment.SegmentExtent;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +28,6 @@ public record CompactedPrefix(
     public static final CompactedPrefix NONE = new CompactedPrefix(0, 0, 0, 0, List.of(), List.of());
 
     private static final int MAX_CLEANINGS = 64;
-    private static final int CLEANING_BYTES = 2 * Long.BYTES;
 
     /** From {@code timeMs} on, this replica had no record that a record below {@code cleanOffset} supersedes. */
     public record Cleaning(long cleanOffset, long timeMs) {}
@@ -151,38 +147,5 @@ public record CompactedPrefix(
             offset = next;
         }
         return extents;
-    }
-
-    int encodedBytes() {
-        return 4 * Long.BYTES
-                + 2 * Integer.BYTES
-                + files.size() * CompactedFile.ENCODED_BYTES
-                + cleanings.size() * CLEANING_BYTES;
-    }
-
-    void encode(ByteBuffer out) {
-        out.putLong(startOffset).putLong(cleanOffset).putLong(endOffset).putLong(tombstoneOffset);
-        out.putInt(files.size());
-        files.forEach(file -> file.encode(out));
-        out.putInt(cleanings.size());
-        cleanings.forEach(cleaning -> out.putLong(cleaning.cleanOffset()).putLong(cleaning.timeMs()));
-    }
-
-    static CompactedPrefix decode(ByteBuffer in) {
-        return new CompactedPrefix(
-                in.getLong(),
-                in.getLong(),
-                in.getLong(),
-                in.getLong(),
-                decodeList(in, CompactedFile::decode),
-                decodeList(in, row -> new Cleaning(row.getLong(), row.getLong())));
-    }
-
-    private static <T> List<T> decodeList(ByteBuffer in, Function<ByteBuffer, T> decoder) {
-        List<T> list = new ArrayList<>();
-        for (int left = in.getInt(); left > 0; left--) {
-            list.add(decoder.apply(in));
-        }
-        return list;
     }
 }

@@ -1,7 +1,7 @@
-package dev.balsa.log;
+package dev.balsa.log.store;
 
+import dev.balsa.log.DataDirectory;
 import dev.balsa.log.compaction.PrefixInspection;
-import dev.balsa.log.directory.DataDirectory;
 import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.journal.JournalInspection;

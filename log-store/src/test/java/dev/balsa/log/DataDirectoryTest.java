@@ -1,10 +1,11 @@
-package dev.balsa.log.directory;
+package dev.balsa.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.NioFileIo;
 import java.io.IOException;
@@ -120,7 +121,7 @@ class DataDirectoryTest {
     @Test
     void detectsBitFlipsInIdentity() throws IOException {
         DataDirectory.format(disk, DIRECTORY, IDENTITY);
-        Path file = new StoreLayout(DIRECTORY).identity();
+        Path file = DIRECTORY.resolve(DataDirectory.IDENTITY);
         int length = disk.content(file).length;
         for (int i = 0; i < length; i++) {
             disk.flipBit(file, i, i % 8);

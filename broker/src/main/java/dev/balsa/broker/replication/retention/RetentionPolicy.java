@@ -1,4 +1,4 @@
-package dev.balsa.log.retention;
+package dev.balsa.broker.replication.retention;
 
 import org.jspecify.annotations.Nullable;
 

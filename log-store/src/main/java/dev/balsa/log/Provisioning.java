@@ -1,6 +1,6 @@
-package dev.balsa.log.directory;
+package dev.balsa.log;
 
-import dev.balsa.log.directory.DataDirectory.Identity;
+import dev.balsa.log.DataDirectory.Identity;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import java.io.Closeable;
@@ -172,7 +172,7 @@ public final class Provisioning {
     }
 
     private boolean isFormatted(Path path) throws IOException {
-        return io.exists(new StoreLayout(path).identity());
+        return io.exists(path.resolve(DataDirectory.IDENTITY));
     }
 
     private void requireEmpty() throws IOException {
@@ -237,7 +237,7 @@ public final class Provisioning {
         Path path = paths.get(index);
         try {
             createDurably(path.toAbsolutePath());
-            try (Closeable lock = io.tryLock(new StoreLayout(path).lock())) {
+            try (Closeable lock = io.tryLock(path.resolve(DataDirectory.LOCK))) {
                 if (lock == null) {
                     throw new IOException(
                             path

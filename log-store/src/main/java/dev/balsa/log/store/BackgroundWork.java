@@ -1,4 +1,4 @@
-package dev.balsa.log;
+package dev.balsa.log.store;
 
 import dev.balsa.log.checkpoint.Checkpointer;
 import dev.balsa.log.checkpoint.GroupRemoval;

@@ -1,4 +1,4 @@
-package dev.balsa.log.segment;
+package dev.balsa.log;
 
 /**
  * Settings for segments and their shared pool.

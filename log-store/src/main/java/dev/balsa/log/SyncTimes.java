@@ -1,4 +1,4 @@
-package dev.balsa.log.write;
+package dev.balsa.log;
 
 import java.util.List;
 

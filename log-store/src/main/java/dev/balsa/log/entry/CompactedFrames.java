@@ -1,9 +1,5 @@
-package dev.balsa.log.compaction;
+package dev.balsa.log.entry;
 
-import dev.balsa.log.entry.CorruptEntryException;
-import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.entry.EntryHeader;
-import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;

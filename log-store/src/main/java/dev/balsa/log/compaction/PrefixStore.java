@@ -1,10 +1,13 @@
 package dev.balsa.log.compaction;
 
+import dev.balsa.log.CompactedFile;
+import dev.balsa.log.CompactedLog;
+import dev.balsa.log.CompactedPrefix;
+import dev.balsa.log.CorruptRange;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.StoredEntry;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
-import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,11 +20,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The compacted prefix of one replica. Any thread may read. One writer at a time creates files and commits them; a
- * commit is atomic and durable, so a crash leaves the previous version or the next. Holds no open files.
- */
-public final class CompactedLog {
+/** The files and the manifest of a compacted prefix, and their scrubbing. Holds no open files. */
+public final class PrefixStore implements CompactedLog {
     private static final String NEXT_MANIFEST = PrefixManifest.NAME + ".next";
 
     private final FileIo io;
@@ -44,7 +44,7 @@ public final class CompactedLog {
     private boolean isManifestCertain = true;
 
     /** Creates an empty prefix without touching the disk. */
-    public CompactedLog(FileIo io, Path directory, RaftGroupId group) {
+    public PrefixStore(FileIo io, Path directory, RaftGroupId group) {
         this.io = io;
         this.directory = directory;
         this.group = group;
@@ -53,8 +53,8 @@ public final class CompactedLog {
     /**
      * Opens an existing prefix. One without a readable manifest is empty, and its owner finds that records are missing.
      */
-    public static CompactedLog open(FileIo io, Path directory, RaftGroupId group) throws IOException {
-        CompactedLog log = new CompactedLog(io, directory, group);
+    public static PrefixStore open(FileIo io, Path directory, RaftGroupId group) throws IOException {
+        PrefixStore log = new PrefixStore(io, directory, group);
         if (io.exists(log.manifestPath())) {
             log.load();
         }
@@ -77,36 +77,34 @@ public final class CompactedLog {
         return directory.resolve(PrefixManifest.NAME);
     }
 
-    /** Sets a callback for commits and for changes of {@link #corruption}. It must not block. */
+    @Override
     public void setListener(Runnable onChange) {
         listener = onChange;
     }
 
+    @Override
     public CompactedPrefix prefix() {
         return manifest.current();
     }
 
-    /** Reads below this offset use the prefix instead of segments. Never decreases. */
+    @Override
     public long endOffset() {
         return manifest.current().endOffset();
     }
 
-    /** The durable part of an unfinished transfer from peers, or {@link CompactedPrefix#NONE}. */
+    @Override
     public CompactedPrefix incoming() {
         return manifest.incoming();
     }
 
     // Reading
 
-    /**
-     * Returns batches of one file, from the first that ends after {@code offset}: at least one, up to {@code maxBytes}.
-     * The result is empty if the prefix has no such batch. Blocks.
-     */
+    @Override
     public List<StoredEntry> read(long offset, int maxBytes) throws IOException {
         return onLatest(prefix -> read(prefix, offset, maxBytes));
     }
 
-    /** Like {@link #read(long, int)}, but fails if a commit has deleted the file of this version. */
+    @Override
     public List<StoredEntry> read(CompactedPrefix version, long offset, int maxBytes) throws IOException {
         CompactedFile file = version.fileFrom(offset);
         return file == null ? List.of() : withReader(file, reader -> reader.read(offset, maxBytes));
@@ -238,11 +236,12 @@ public final class CompactedLog {
         return !corruptFiles.isEmpty();
     }
 
-    /** Whether a corrupt file ends after this offset. */
+    @Override
     public boolean isCorruptFrom(long offset) {
         return corruptFiles.keySet().stream().anyMatch(file -> file.nextOffset() > offset);
     }
 
+    @Override
     public boolean isCorrupt(CompactedFile file) {
         return corruptFiles.containsKey(file);
     }
@@ -261,21 +260,13 @@ public final class CompactedLog {
 
     // Writing
 
-    /**
-     * Creates a file for batches from {@code baseOffset} on.
-     *
-     * @param minFreeBytes writes fail as on a full disk rather than leave less free space
-     */
-    public synchronized CompactedFileWriter newFile(long baseOffset, long minFreeBytes) throws IOException {
+    @Override
+    public synchronized Writer newFile(long baseOffset, long minFreeBytes) throws IOException {
         prepareDirectory();
         return new CompactedFileWriter(io, directory, ++lastFileId, baseOffset, minFreeBytes);
     }
 
-    /**
-     * Replaces both prefixes and deletes all files that neither lists, including unfinished ones.
-     *
-     * @throws IOException if either version may be the durable one; reads continue on the previous
-     */
+    @Override
     public synchronized void commit(CompactedPrefix current, CompactedPrefix incoming) throws IOException {
         if (current.endOffset() < endOffset()) {
             throw new IllegalArgumentException("the compacted prefix of " + group + " cannot shrink from " + endOffset()
@@ -305,9 +296,7 @@ public final class CompactedLog {
         isManifestCertain = true;
     }
 
-    /**
-     * Frees the space of files that were never committed, or whose deletion a crash interrupted. No writer may be open.
-     */
+    @Override
     public synchronized void deleteUnlistedFiles() throws IOException {
         if (isClosed || !isManifestCertain) {
             return;

@@ -1,7 +1,5 @@
-package dev.balsa.log.recovery;
+package dev.balsa.log;
 
-import dev.balsa.log.journal.JournalCorruption;
-import dev.balsa.log.segment.CorruptRange;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -13,7 +11,7 @@ import java.util.List;
  * @param tornFrame whether a torn, unacknowledged last write was discarded
  * @param storedEntries entries restored from the journal to segments
  * @param orphans new paths of directories that belong to no group; Balsa never deletes them
- * @param journalCorruption lost frames that no group needs; later checkpoints discard them
+ * @param journalCorruptions ranges of lost frames that no group needs; later checkpoints discard them
  * @param segmentCorruption unreadable ranges of committed entries; reads that reach them fail
  */
 public record RecoveryReport(
@@ -22,11 +20,10 @@ public record RecoveryReport(
         boolean tornFrame,
         long storedEntries,
         List<Path> orphans,
-        List<JournalCorruption> journalCorruption,
+        int journalCorruptions,
         List<CorruptRange> segmentCorruption) {
     public RecoveryReport {
         segmentCorruption = List.copyOf(segmentCorruption);
         orphans = List.copyOf(orphans);
-        journalCorruption = List.copyOf(journalCorruption);
     }
 }

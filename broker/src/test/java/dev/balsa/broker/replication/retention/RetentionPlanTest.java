@@ -1,10 +1,10 @@
-package dev.balsa.log.retention;
+package dev.balsa.broker.replication.retention;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import dev.balsa.log.segment.SegmentExtent;
+import dev.balsa.log.SegmentExtent;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,9 +1,17 @@
-package dev.balsa.log;
+package dev.balsa.log.store;
 
+import dev.balsa.log.CorruptRange;
+import dev.balsa.log.DataDirectory;
+import dev.balsa.log.LogDirectory;
+import dev.balsa.log.LogStoreSettings;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.RecoveryReport;
+import dev.balsa.log.StoreHealth;
+import dev.balsa.log.StoreStats;
+import dev.balsa.log.SyncTimes;
 import dev.balsa.log.checkpoint.Checkpointer;
 import dev.balsa.log.checkpoint.GroupRemoval;
-import dev.balsa.log.compaction.CompactedLog;
-import dev.balsa.log.directory.DataDirectory;
+import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.directory.SpaceReserve;
 import dev.balsa.log.directory.StoreLayout;
 import dev.balsa.log.io.FileIo;
@@ -11,14 +19,12 @@ import dev.balsa.log.io.ParallelIo;
 import dev.balsa.log.io.StorageThread;
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalCounters;
+import dev.balsa.log.journal.JournalSettings;
 import dev.balsa.log.recovery.GroupReplay;
 import dev.balsa.log.recovery.RecoveredStore;
-import dev.balsa.log.recovery.RecoveryReport;
-import dev.balsa.log.replica.PartitionLog;
 import dev.balsa.log.replica.ReplicaLog;
 import dev.balsa.log.replica.ReplicaRegistry;
 import dev.balsa.log.scrub.Scrubber;
-import dev.balsa.log.segment.CorruptRange;
 import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPool;
 import dev.balsa.log.write.ControlRequest;
@@ -29,7 +35,6 @@ import dev.balsa.log.write.SegmentWriter;
 import dev.balsa.log.write.StoreFailure;
 import dev.balsa.log.write.StoreWriter;
 import dev.balsa.log.write.SyncGauge;
-import dev.balsa.log.write.SyncTimes;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.DiskState;
@@ -60,7 +65,7 @@ import org.jspecify.annotations.Nullable;
  * checkpoints and deletes. {@link #openManual} starts no threads: the owner calls {@link #stepJournal} and {@link
  * #stepBackground}, so that tests control the schedule.
  */
-public final class JournaledLogStore implements LogJournal, AutoCloseable {
+public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCloseable {
     /** A manually stepped store is considered stuck after this many steps without progress. */
     private static final int MAX_IDLE_STEPS = 1000;
 
@@ -71,6 +76,8 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
      * Threads for disk-bound work: startup reads, and checkpoint fsyncs, which the file system merges into one commit.
      */
     private static final int IO_PARALLELISM = 8;
+
+    private static final int STAGING_BYTES = 4 << 20;
 
     private final StoreLayout layout;
     private final SegmentPool pool;
@@ -156,7 +163,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
             ReplicaLog group = new ReplicaLog(
                     replay.descriptor(),
                     replay.segments(),
-                    CompactedLog.open(
+                    PrefixStore.open(
                             io,
                             layout.group(replay.descriptor()),
                             replay.descriptor().group()),
@@ -248,8 +255,8 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
      * Opens the store without threads; work runs only in {@link #stepJournal}, {@link #stepBackground} and blocking
      * calls.
      */
-    static JournaledLogStore openManual(FileIo io, Path directory, LogStoreSettings settings, MonotonicClock clock)
-            throws IOException {
+    public static JournaledLogStore openManual(
+            FileIo io, Path directory, LogStoreSettings settings, MonotonicClock clock) throws IOException {
         ParallelIo sequential = ParallelIo.sequential();
         return new JournaledLogStore(
                 io, settings, clock, recover(io, directory, settings, sequential, sequential), sequential, sequential);
@@ -264,7 +271,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
             return RecoveredStore.recover(
                     io,
                     directory,
-                    settings.journal(),
+                    journalSettings(settings),
                     settings.segments(),
                     settings.memoryBytes(),
                     threads,
@@ -272,6 +279,11 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         } catch (AccessDeniedException e) {
             throw DataDirectory.accessDenied(directory, e);
         }
+    }
+
+    private static JournalSettings journalSettings(LogStoreSettings settings) {
+        int fileBytes = settings.journalFileBytes();
+        return new JournalSettings(fileBytes, settings.journalFiles(), Math.min(STAGING_BYTES, fileBytes));
     }
 
     private void startThreads(Path directory) {
@@ -352,12 +364,12 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         return recoveredGroups;
     }
 
-    /** The current number of groups. Thread-safe. */
+    @Override
     public int groupCount() {
         return replicas.groups().size();
     }
 
-    /** Thread-safe. */
+    @Override
     public Path directory() {
         return layout.root();
     }
@@ -421,28 +433,27 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         return writer;
     }
 
-    /** Returns the number of the last durable journal frame. Only restoring an older copy lowers it. Any thread. */
+    @Override
     public long journalPosition() {
         return journal.position();
     }
 
-    /**
-     * Returns the {@link #journalPosition} that recovery found, before background work appended any frame. Any thread.
-     */
+    @Override
     public long recoveredJournalPosition() {
         return recoveredPosition;
     }
 
-    /** Returns the distinct voter sets that the logs had when the store was opened. Any thread. */
+    @Override
     public Set<List<ReplicaId>> recoveredVoters() {
         return recoveredVoters;
     }
 
+    @Override
     public RecoveryReport recoveryReport() {
         return report;
     }
 
-    /** Thread-safe. */
+    @Override
     public StoreStats stats() {
         JournalCounters counters = journal.counters();
         return new StoreStats(
@@ -459,7 +470,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
                 scrubber.passes());
     }
 
-    /** Indicates which writes the store currently accepts. Thread-safe and cheap enough to call before every write. */
+    @Override
     public StoreHealth health() {
         if (failure.hasFailed()) {
             return StoreHealth.FAILED;
@@ -470,25 +481,17 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         return commit.isCongested() ? StoreHealth.CONGESTED : StoreHealth.OPEN;
     }
 
-    /**
-     * The smoothed journal fsync latency, or the age of the fsync in flight if greater. A broker with a slow disk
-     * should shed leadership. Thread-safe.
-     */
+    @Override
     public long syncNanos() {
         return syncs.nanos();
     }
 
-    /** Thread-safe. */
+    @Override
     public SyncTimes syncTimes() {
         return syncs.times();
     }
 
-    /**
-     * Has the journal thread fsync the journal, which reveals a stalled disk even when nothing is being written.
-     * Thread-safe.
-     *
-     * @return done once an fsync that started after this call has succeeded; never done if the disk has failed
-     */
+    @Override
     public Future<Void> probeSync() {
         return commit.probeSync();
     }
@@ -498,7 +501,7 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
         return replicas.get(group);
     }
 
-    /** The size of this directory's logs by topic. Thread-safe. */
+    @Override
     public Map<String, Long> bytesByTopic() {
         return replicas.sizes().bytesByTopic();
     }
@@ -506,6 +509,11 @@ public final class JournaledLogStore implements LogJournal, AutoCloseable {
     /** Logs with known corrupt ranges. Thread-safe. */
     public List<PartitionLog> corruptLogs() {
         return List.copyOf(scrubber.corruptLogs());
+    }
+
+    @Override
+    public List<CorruptRange> corruption() {
+        return corruptLogs().stream().flatMap(log -> log.corruption().stream()).toList();
     }
 
     /** The cause of the directory's failure, or null while it is healthy. */

@@ -1,4 +1,4 @@
-package dev.balsa.log.directory;
+package dev.balsa.log;
 
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
@@ -13,13 +13,15 @@ import java.util.UUID;
 
 /** A formatted data directory and its identity. Holds an exclusive lock until closed. */
 public final class DataDirectory implements AutoCloseable {
+    static final String IDENTITY = "balsa.properties";
+    static final String LOCK = "balsa.lock";
     private static final String UNFINISHED = "balsa.properties.unfinished";
 
     /** Names tolerated when formatting: the file system's own, and remains of an interrupted format. */
     static final Set<String> IGNORED_FILES = Set.of(
             "lost+found",
             UNFINISHED,
-            "balsa.lock",
+            LOCK,
             Provisioning.PENDING,
             Provisioning.TEMPORARY,
             Provisioning.QUARANTINE);
@@ -83,7 +85,6 @@ public final class DataDirectory implements AutoCloseable {
     /** Writes the identity durably. Rejects a directory that is already formatted or not empty. */
     public static void format(FileIo io, Path directory, Identity identity) throws IOException {
         byte[] bytes = IdentityFile.encode(identity);
-        StoreLayout layout = new StoreLayout(directory);
         try {
             requireFormattable(io, directory);
             io.createDirectories(directory);
@@ -93,7 +94,7 @@ public final class DataDirectory implements AutoCloseable {
                 file.write(ByteBuffer.wrap(bytes), 0);
                 file.force();
             }
-            io.rename(unfinished, layout.identity());
+            io.rename(unfinished, directory.resolve(IDENTITY));
             io.syncDirectory(directory);
             Path parent = directory.toAbsolutePath().getParent();
             if (parent != null) {
@@ -106,7 +107,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Rejects a directory that is already formatted or not empty. */
     static void requireFormattable(FileIo io, Path directory) throws IOException {
-        if (io.exists(new StoreLayout(directory).identity())) {
+        if (io.exists(directory.resolve(IDENTITY))) {
             throw new IOException(
                     directory + " is formatted already. Start the broker with it, or choose another directory;"
                             + " Balsa never formats over data.");
@@ -118,7 +119,7 @@ public final class DataDirectory implements AutoCloseable {
     public static DataDirectory open(FileIo io, Path directory) throws IOException {
         try {
             Identity identity = readIdentity(io, directory);
-            Closeable lock = io.tryLock(new StoreLayout(directory).lock());
+            Closeable lock = io.tryLock(directory.resolve(LOCK));
             if (lock == null) {
                 throw new IOException(
                         directory + " is in use by another broker process. Stop that one first, or give this broker a"
@@ -141,7 +142,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Reads the identity without taking the lock. */
     public static Identity readIdentity(FileIo io, Path directory) throws IOException {
-        Path file = new StoreLayout(directory).identity();
+        Path file = directory.resolve(IDENTITY);
         if (!io.exists(file)) {
             if (!io.exists(directory)) {
                 throw new IOException(directory + " does not exist. Mount its disk, or correct the path.");

@@ -1,6 +1,6 @@
-package dev.balsa.log.retention;
+package dev.balsa.broker.replication.retention;
 
-import dev.balsa.log.segment.SegmentExtent;
+import dev.balsa.log.SegmentExtent;
 import java.util.List;
 
 /**
@@ -10,14 +10,14 @@ import java.util.List;
  * @param rollSegmentBytes payload of a ROLL entry; 0 for a plain roll, -1 for none
  * @param logStartOffset payload of a LOG_START entry, -1 for none
  */
-public record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
-    public static final long NONE = -1;
+record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
+    static final long NONE = -1;
 
-    public boolean rolls() {
+    boolean rolls() {
         return rollSegmentBytes != NONE;
     }
 
-    public boolean advancesLogStart() {
+    boolean advancesLogStart() {
         return logStartOffset != NONE;
     }
 
@@ -27,7 +27,7 @@ public record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
      * @param nowMs the time by which records expire
      * @param plausibleUntilMs later append times come from a wrong clock
      */
-    public static RetentionPlan of(
+    static RetentionPlan of(
             List<SegmentExtent> segments,
             RetentionPolicy policy,
             long logStartOffset,

@@ -1,0 +1,56 @@
+package dev.balsa.log;
+
+import dev.balsa.raft.ReplicaId;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Future;
+
+/**
+ * The state of one open data directory, whose logs share a journal. Logs are created and found through {@link
+ * LogDirectories}. Thread-safe; no method does I/O.
+ */
+public interface LogDirectory {
+    Path directory();
+
+    /** The current number of groups. */
+    int groupCount();
+
+    /** The size of this directory's logs by topic. */
+    Map<String, Long> bytesByTopic();
+
+    /** Indicates which writes the store currently accepts. Cheap enough to call before every write. */
+    StoreHealth health();
+
+    /** The known corrupt ranges of all logs. */
+    List<CorruptRange> corruption();
+
+    StoreStats stats();
+
+    /**
+     * The smoothed journal fsync latency, or the age of the fsync in flight if greater. A broker with a slow disk
+     * should shed leadership.
+     */
+    long syncNanos();
+
+    SyncTimes syncTimes();
+
+    /**
+     * Has the journal thread fsync the journal, which reveals a stalled disk even when nothing is being written.
+     *
+     * @return done once an fsync that started after this call has succeeded; never done if the disk has failed
+     */
+    Future<Void> probeSync();
+
+    /** Returns the number of the last durable journal frame. Only restoring an older copy lowers it. */
+    long journalPosition();
+
+    /** Returns the {@link #journalPosition} that recovery found, before background work appended any frame. */
+    long recoveredJournalPosition();
+
+    /** Returns the distinct voter sets that the logs had when the store was opened. */
+    Set<List<ReplicaId>> recoveredVoters();
+
+    RecoveryReport recoveryReport();
+}
