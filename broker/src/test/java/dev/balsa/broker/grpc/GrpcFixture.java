@@ -53,6 +53,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     RuntimeException bug;
 
     Executor validations = Runnable::run;
+    TopicAutoCreation topicCreation = TopicAutoCreation.DISABLED;
 
     final Map<PartitionId, Route> routes = new HashMap<>();
     private final Map<Integer, Channel> others = new HashMap<>();
@@ -82,7 +83,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
                         world.clock,
                         task -> validations.execute(task),
                         RequestObserver.NONE),
-                TopicAutoCreation.DISABLED,
+                (access, names) -> topicCreation.ensure(access, names),
                 budget,
                 world.clock,
                 OpenAccess.control(),

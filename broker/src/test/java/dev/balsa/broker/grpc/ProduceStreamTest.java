@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
@@ -13,6 +15,8 @@ import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.IndexedWriteResult;
 import dev.balsa.proto.v1.PartitionWrite;
+import dev.balsa.proto.v1.ProduceRequest;
+import dev.balsa.proto.v1.ProduceResponse;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ProduceStreamRequest;
 import dev.balsa.proto.v1.ProduceStreamResponse;
@@ -26,6 +30,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -118,7 +124,7 @@ class ProduceStreamTest {
     }
 
     @Test
-    void streamIsNeverForwarded() {
+    void streamIsNotForwardedByDefault() {
         world.group.follow(2, 3);
         Client client = new Client(false);
         client.send(AckLevel.ACK_LEVEL_QUORUM, write("a", false));
@@ -129,6 +135,54 @@ class ProduceStreamTest {
         world.group.leadReady(3);
         client.send(AckLevel.ACK_LEVEL_QUORUM, write("b", false));
         assertEquals("2:0 STREAM_PARTITION_FAILED", client.outcomes().getLast());
+    }
+
+    /** Leadership moves here while "a" is at the former leader. "b" could commit first, although "a" fails. */
+    @Test
+    void forwardedWriteIsNotOvertakenAfterALeaderChange() throws IOException {
+        List<StreamObserver<ProduceResponse>> forwarded = new ArrayList<>();
+        rpc.other(3, new ProduceServiceGrpc.ProduceServiceImplBase() {
+            @Override
+            public void produce(ProduceRequest request, StreamObserver<ProduceResponse> observer) {
+                forwarded.add(observer);
+            }
+        });
+        world.group.follow(2, 3);
+        Client client = new Client(false);
+        client.forwards = true;
+        client.send(AckLevel.ACK_LEVEL_QUORUM, write("a", false));
+        world.group.leadReady(3);
+        client.send(AckLevel.ACK_LEVEL_QUORUM, write("b", false));
+        client.send(AckLevel.ACK_LEVEL_QUORUM, write("a", true));
+        world.group.commitAll();
+        assertEquals(List.of(), client.outcomes());
+
+        forwarded.getFirst().onError(GrpcErrors.toException(Failures.throttled("over budget")));
+        world.group.run();
+        world.group.commitAll();
+        assertEquals(List.of("1:0 THROTTLED", "2:0 STREAM_PARTITION_FAILED", "3:0 ok 0"), client.outcomes());
+        assertEquals(0, rpc.budget.usedBytes());
+    }
+
+    @Test
+    void forwardingStreamRespondsOnceEvenIfItIsHalfClosedDuringTopicCreation() {
+        CompletableFuture<Map<String, Failure>> created = new CompletableFuture<>();
+        rpc.topicCreation = (_, _) -> created;
+        Client client = new Client(false);
+        client.forwards = true;
+        PartitionWrite unknown = write("x", false).toBuilder()
+                .setTarget(TopicPartition.newBuilder().setTopic("new"))
+                .build();
+        client.send(AckLevel.ACK_LEVEL_QUORUM, unknown, write("a", false));
+        client.stream.onCompleted();
+        assertFalse(client.call.isClosed());
+
+        created.complete(Map.of("new", Failures.throttled("too many topics")));
+        world.group.run();
+        world.group.commitAll();
+        assertEquals(List.of("1:0 THROTTLED", "1:1 ok 0"), client.outcomes());
+        assertEquals(1, client.call.responses().size());
+        assertTrue(client.call.isCompleted());
     }
 
     @Test
@@ -272,6 +326,7 @@ class ProduceStreamTest {
         private final RecordedCall<ProduceStreamRequest, ProduceStreamResponse> call;
         private final StreamObserver<ProduceStreamRequest> stream;
         private long sent;
+        private boolean forwards;
 
         Client(boolean manual) {
             this(rpc, manual);
@@ -292,6 +347,7 @@ class ProduceStreamTest {
             stream.onNext(ProduceStreamRequest.newBuilder()
                     .setCorrelationId(++sent)
                     .setAcks(acks)
+                    .setForward(forwards)
                     .addAllWrites(List.of(writes))
                     .build());
         }
