@@ -32,6 +32,9 @@ public final class StreamSender extends RawClient {
     private static final int MAX_REQUESTS = 16;
     private static final int MAX_PAUSE_MS = 200;
 
+    /** The chance, before each request, that the client cancels the stream with its writes in flight. */
+    private static final double CANCEL_CHANCE = 0.02;
+
     /** Streams without an acknowledgement after which the producer abandons a partition's batches. */
     private static final int MAX_FRUITLESS_STREAMS = 12;
 
@@ -191,6 +194,10 @@ public final class StreamSender extends RawClient {
 
         private void send(StreamObserver<ProduceStreamRequest> requests) {
             if (isClosed) {
+                return;
+            }
+            if (random.chance(CANCEL_CHANCE)) {
+                requests.onError(Status.CANCELLED.asException());
                 return;
             }
             if (requestsLeft == 0) {
