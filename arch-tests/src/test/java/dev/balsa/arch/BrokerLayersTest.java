@@ -2,11 +2,14 @@ package dev.balsa.arch;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.properties.HasName;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -141,6 +144,24 @@ class BrokerLayersTest {
                                 "io.grpc..", "io.netty..", "com.google..", "dev.balsa.proto..")
                         .and(JavaClass.Predicates.resideOutsideOfPackages(MESSAGES, "com.google.protobuf"))
                         .or(areGeneratedStubs()))
+                .check(Product.CLASSES);
+    }
+
+    /** Abstract methods are callbacks, whose exceptions the API turns into failed futures. */
+    @Test
+    void apiMethodsThatReturnFuturesDoNotThrow() {
+        noMethods()
+                .that()
+                .areDeclaredInClassesThat()
+                .resideInAPackage(API)
+                .and()
+                .haveRawReturnType(CompletableFuture.class)
+                .and()
+                .areNotPrivate()
+                .and()
+                .doNotHaveModifier(JavaModifier.ABSTRACT)
+                .should()
+                .declareThrowableOfType(DescribedPredicate.alwaysTrue())
                 .check(Product.CLASSES);
     }
 

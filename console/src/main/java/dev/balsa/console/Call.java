@@ -76,9 +76,7 @@ record Call(BrokerApi api, RequestContext context, Query query, boolean isRelaye
                 responses.put(id, relay(id, each, GATHER_TIMEOUT_NANOS));
             }
         }
-        responses.put(
-                brokerId(),
-                Futures.attempt(() -> CompletableFuture.completedFuture(new Call(api, context, each, true).serve())));
+        responses.put(brokerId(), Futures.of(() -> new Call(api, context, each, true).serve()));
         List<BrokerResponse> gathered = new ArrayList<>();
         responses.forEach((id, response) -> {
             try {

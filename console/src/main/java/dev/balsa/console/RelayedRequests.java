@@ -23,8 +23,7 @@ public final class RelayedRequests implements Relay.Handler {
         }
         return CompletableFuture.completedFuture(request)
                 .thenComposeAsync(
-                        encoded -> Futures.attempt(() -> CompletableFuture.completedFuture(
-                                new Call(api, context, Query.decode(encoded), true).serve())),
+                        encoded -> Futures.of(() -> new Call(api, context, Query.decode(encoded), true).serve()),
                         task -> Thread.ofVirtual().name("balsa-console").start(task))
                 .whenComplete((_, _) -> permits.release());
     }

@@ -35,6 +35,16 @@ public final class Futures {
         }
     }
 
+    /** Computes a value, or rejects its request. */
+    public interface Computation<T> {
+        T compute() throws FailureException;
+    }
+
+    /** Returns a future that is complete with the value, or has failed with what computing it threw. */
+    public static <T> CompletableFuture<T> of(Computation<T> computation) {
+        return attempt(() -> CompletableFuture.completedFuture(computation.compute()));
+    }
+
     /** Completes with all values in order, or fails if any future fails. */
     public static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
         return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))

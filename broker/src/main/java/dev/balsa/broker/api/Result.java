@@ -19,7 +19,7 @@ public sealed interface Result<T> {
     }
 
     default CompletableFuture<T> toFuture() {
-        return Futures.attempt(() -> CompletableFuture.completedFuture(orThrow()));
+        return Futures.of(this::orThrow);
     }
 
     /** Calls exactly one of the two consumers. */

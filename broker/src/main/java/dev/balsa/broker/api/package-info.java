@@ -3,9 +3,9 @@
  * request, calls one of the {@code *Api} classes with a {@link dev.balsa.broker.api.RequestContext}, and encodes
  * the result. {@link dev.balsa.broker.api.BrokerApi} holds them all; each lives in the subpackage of its feature.
  *
- * <p>API methods are thread-safe and never block. They throw {@link dev.balsa.broker.error.FailureException} for
- * an invalid request, and report all other errors through the returned future or per partition. Futures may
- * complete on a Raft event loop, so dependent stages must not block.
+ * <p>API methods are thread-safe and never block. One that returns a future never throws: it fails the future with a
+ * {@link dev.balsa.broker.error.FailureException}, or reports errors per partition. Futures may complete on a Raft
+ * event loop, so dependent stages must not block.
  *
  * <p>A request that another broker has to serve fails with {@code NOT_LEADER} or {@code NOT_COORDINATOR} and
  * names that broker. The front end chooses between forwarding the request and returning the error.

@@ -54,7 +54,7 @@ final class GroupService implements BindableService {
     }
 
     private CompletableFuture<FindCoordinatorResponse> findCoordinator(
-            RequestContext call, FindCoordinatorRequest request) throws FailureException {
+            RequestContext call, FindCoordinatorRequest request) {
         return api.findCoordinator(call, request.getGroup())
                 .thenApply(coordinator -> FindCoordinatorResponse.newBuilder()
                         .setCoordinator(GrpcErrors.toHint(coordinator.leader()))
@@ -69,8 +69,7 @@ final class GroupService implements BindableService {
                 GroupMessages.heartbeat(request, call.clientHost(), api.visibleTopicNames(call));
         long timeoutMs = GroupApi.heartbeatTimeoutMs(request.getMaxWaitMs());
         return api.heartbeat(call, heartbeat, request.getMaxWaitMs(), request.getSerializedSize())
-                .thenCompose(member -> Futures.attempt(() -> CompletableFuture.completedFuture(
-                        GroupMessages.heartbeat(member, api.visibleTopicNames(call)))))
+                .thenCompose(member -> Futures.of(() -> GroupMessages.heartbeat(member, api.visibleTopicNames(call))))
                 .exceptionallyCompose(error -> forwarder.followRedirect(
                         error,
                         GroupServiceGrpc.getGroupHeartbeatMethod(),
@@ -79,8 +78,7 @@ final class GroupService implements BindableService {
                         call.timeoutNanos(timeoutMs)));
     }
 
-    private CompletableFuture<LeaveGroupResponse> leaveGroup(RequestContext call, LeaveGroupRequest request)
-            throws FailureException {
+    private CompletableFuture<LeaveGroupResponse> leaveGroup(RequestContext call, LeaveGroupRequest request) {
         GroupRequest.Leave leave = new GroupRequest.Leave(
                 request.getGroup(),
                 request.getMemberId(),
@@ -91,20 +89,17 @@ final class GroupService implements BindableService {
                 .thenApply(_ -> LeaveGroupResponse.getDefaultInstance());
     }
 
-    private CompletableFuture<DescribeGroupResponse> describeGroup(RequestContext call, DescribeGroupRequest request)
-            throws FailureException {
+    private CompletableFuture<DescribeGroupResponse> describeGroup(RequestContext call, DescribeGroupRequest request) {
         return api.describe(call, request.getGroup())
                 .thenApply(group -> GroupMessages.description(group, request.getIncludeHistory(), api::topicName));
     }
 
-    private CompletableFuture<GetGroupLagResponse> getGroupLag(RequestContext call, GetGroupLagRequest request)
-            throws FailureException {
+    private CompletableFuture<GetGroupLagResponse> getGroupLag(RequestContext call, GetGroupLagRequest request) {
         return offsets.lag(call, request.getGroup(), request.getTopicsList())
                 .thenApply(lag -> GroupMessages.lag(request.getGroup(), lag));
     }
 
-    private CompletableFuture<DeleteGroupResponse> deleteGroup(RequestContext call, DeleteGroupRequest request)
-            throws FailureException {
+    private CompletableFuture<DeleteGroupResponse> deleteGroup(RequestContext call, DeleteGroupRequest request) {
         return api.delete(call, request.getGroup()).thenApply(_ -> DeleteGroupResponse.getDefaultInstance());
     }
 }

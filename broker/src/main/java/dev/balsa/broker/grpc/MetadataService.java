@@ -5,7 +5,6 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
@@ -34,13 +33,12 @@ final class MetadataService implements BindableService {
                 .build();
     }
 
-    private CompletableFuture<GetMetadataResponse> getMetadata(RequestContext call, GetMetadataRequest request)
-            throws FailureException {
+    private CompletableFuture<GetMetadataResponse> getMetadata(RequestContext call, GetMetadataRequest request) {
         CompletableFuture<Map<String, Failure>> created = request.getAllowAutoTopicCreation()
                 ? api.autoCreate(call, request.getTopicsList())
                 : CompletableFuture.completedFuture(Map.of());
-        return created.thenCompose(failures -> Futures.attempt(() -> CompletableFuture.completedFuture(
-                response(request, api.describe(call, request.getTopicsList()), failures))));
+        return created.thenCompose(failures ->
+                Futures.of(() -> response(request, api.describe(call, request.getTopicsList()), failures)));
     }
 
     private GetMetadataResponse response(

@@ -93,8 +93,7 @@ final class OffsetService implements BindableService {
                 .thenAccept(_ -> {});
     }
 
-    private CompletableFuture<FetchOffsetsResponse> fetchOffsets(RequestContext call, FetchOffsetsRequest request)
-            throws FailureException {
+    private CompletableFuture<FetchOffsetsResponse> fetchOffsets(RequestContext call, FetchOffsetsRequest request) {
         List<PartitionId> partitions = CommonMessages.partitions(request.getPartitionsList());
         return api.fetch(call, request.getGroup(), partitions, request.getRequireStable())
                 .thenApply(OffsetService::fetchResponse);
@@ -105,8 +104,7 @@ final class OffsetService implements BindableService {
         return api.reset(call, reset(request)).thenApply(OffsetService::resetResponse);
     }
 
-    private CompletableFuture<DeleteOffsetsResponse> deleteOffsets(RequestContext call, DeleteOffsetsRequest request)
-            throws FailureException {
+    private CompletableFuture<DeleteOffsetsResponse> deleteOffsets(RequestContext call, DeleteOffsetsRequest request) {
         List<PartitionId> partitions = CommonMessages.partitions(request.getPartitionsList());
         return api.delete(call, request.getGroup(), partitions, request.getSerializedSize())
                 .thenApply(errors -> {

@@ -67,7 +67,7 @@ final class TransactionService implements BindableService {
     }
 
     private CompletableFuture<FindTransactionCoordinatorResponse> findTransactionCoordinator(
-            RequestContext call, FindTransactionCoordinatorRequest request) throws FailureException {
+            RequestContext call, FindTransactionCoordinatorRequest request) {
         return api.findCoordinator(call, request.getTransactionalId())
                 .thenApply(coordinator -> FindTransactionCoordinatorResponse.newBuilder()
                         .setCoordinator(GrpcErrors.toHint(coordinator.leader()))
@@ -77,7 +77,7 @@ final class TransactionService implements BindableService {
     }
 
     private CompletableFuture<InitTransactionsResponse> initTransactions(
-            RequestContext call, InitTransactionsRequest request) throws FailureException {
+            RequestContext call, InitTransactionsRequest request) {
         var init = new TransactionRequest.Init(
                 request.getTransactionalId(), request.getTransactionTimeoutMs(), request.getInstanceId());
         return api.init(call, init)
@@ -115,7 +115,7 @@ final class TransactionService implements BindableService {
     }
 
     private CompletableFuture<DescribeTransactionResponse> describeTransaction(
-            RequestContext call, DescribeTransactionRequest request) throws FailureException {
+            RequestContext call, DescribeTransactionRequest request) {
         return api.describe(call, request.getTransactionalId())
                 .thenApply(found -> DescribeTransactionResponse.newBuilder()
                         .setTransaction(found)
@@ -123,7 +123,7 @@ final class TransactionService implements BindableService {
     }
 
     private CompletableFuture<AbortTransactionResponse> abortTransaction(
-            RequestContext call, AbortTransactionRequest request) throws FailureException {
+            RequestContext call, AbortTransactionRequest request) {
         return api.abort(call, request.getTransactionalId())
                 .thenApply(aborted -> AbortTransactionResponse.newBuilder()
                         .setAborted(aborted)

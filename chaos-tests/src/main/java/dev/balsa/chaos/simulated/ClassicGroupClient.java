@@ -16,7 +16,6 @@ import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.List;
@@ -42,7 +41,7 @@ final class ClassicGroupClient {
     private static final int REQUEST_BYTES = 100;
 
     private interface Call<T> {
-        CompletableFuture<T> send(BrokerApi api, RequestContext context) throws FailureException;
+        CompletableFuture<T> send(BrokerApi api, RequestContext context);
     }
 
     private enum Step {
@@ -188,7 +187,8 @@ final class ClassicGroupClient {
         var offset = new GroupRequest.Commit.Offset(context.workload().topic(), null, 0, claimed, -1, "");
         var commit = new GroupRequest.Commit(GROUP, memberId, instanceId, claimed, 0, List.of(offset));
         machines.get(broker).serve(delayUs(), api -> {
-            var _ = Futures.attempt(() -> api.offsets().commit(new SimulatedRequest(), commit, REQUEST_BYTES))
+            var _ = api.offsets()
+                    .commit(new SimulatedRequest(), commit, REQUEST_BYTES)
                     .thenRun(() -> oracle.onCommitted(claimed, latest));
         });
     }
@@ -204,7 +204,7 @@ final class ClassicGroupClient {
         }));
         boolean isLost = !isSettling && random.chance(0.03);
         machine.serve(delayUs(), api -> {
-            var _ = Futures.attempt(() -> call.send(api, request)).whenComplete((response, error) -> {
+            var _ = call.send(api, request).whenComplete((response, error) -> {
                 if (!isLost) {
                     after(
                             random.between(0, 20),

@@ -2,7 +2,6 @@ package dev.balsa.kafka.admin;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.fetch.FetchApi;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.kafka.protocol.ApiHandler;
@@ -46,9 +45,8 @@ public final class DeleteRecordsHandler {
                         .setLowWatermark(-1);
                 topicResult.partitions().add(result);
                 var id = new PartitionId(topic.name(), partition.partitionIndex());
-                deletions.add(() -> Futures.attempt(() -> resolve(request, id, partition.offset()))
-                        .thenCompose(offset ->
-                                Futures.attempt(() -> request.api().admin().deleteRecords(request, id, offset)))
+                deletions.add(() -> resolve(request, id, partition.offset())
+                        .thenCompose(offset -> request.api().admin().deleteRecords(request, id, offset))
                         .handle((startOffset, thrown) -> thrown == null
                                 ? result.setLowWatermark(startOffset)
                                 : result.setErrorCode(
@@ -58,8 +56,7 @@ public final class DeleteRecordsHandler {
         return Chunks.run(deletions, MAX_IN_FLIGHT).thenApply(_ -> response);
     }
 
-    private static CompletableFuture<Long> resolve(KafkaRequest request, PartitionId partition, long offset)
-            throws FailureException {
+    private static CompletableFuture<Long> resolve(KafkaRequest request, PartitionId partition, long offset) {
         if (offset != DeleteRecordsRequest.HIGH_WATERMARK) {
             return CompletableFuture.completedFuture(offset);
         }
@@ -68,7 +65,7 @@ public final class DeleteRecordsHandler {
         return request.api()
                 .fetch()
                 .listOffsets(request, List.of(query), null)
-                .thenCompose(found -> Futures.attempt(() -> CompletableFuture.completedFuture(
-                        found.getFirst().orThrow().offset())));
+                .thenCompose(found -> found.getFirst().toFuture())
+                .thenApply(FetchApi.FoundOffset::offset);
     }
 }

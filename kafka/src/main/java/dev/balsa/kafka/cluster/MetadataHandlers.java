@@ -100,8 +100,7 @@ public final class MetadataHandlers {
                 ? request.api().metadata().autoCreate(request, List.copyOf(names))
                 : CompletableFuture.completedFuture(Map.of());
         return created.thenComposeAsync(
-                failures -> Futures.attempt(
-                        () -> CompletableFuture.completedFuture(describe(request, names, ids, failures))),
+                failures -> Futures.of(() -> describe(request, names, ids, failures)),
                 request.connection().orElseThrow().loop());
     }
 

@@ -168,9 +168,10 @@ public final class OffsetLookups {
 
         private CompletableFuture<FoundOffset> query(OffsetKind kind, long timestampMs) {
             var query = new FetchApi.OffsetQuery(partition, kind, timestampMs, null, isolation);
-            return Futures.attempt(() -> request.api().fetch().listOffsets(request, List.of(query), null))
-                    .thenCompose(results -> Futures.attempt(() ->
-                            CompletableFuture.completedFuture(results.getFirst().orThrow())));
+            return request.api()
+                    .fetch()
+                    .listOffsets(request, List.of(query), null)
+                    .thenCompose(results -> results.getFirst().toFuture());
         }
     }
 }

@@ -12,7 +12,6 @@ import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.Subscription;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.ArrayList;
@@ -48,8 +47,7 @@ final class ClassicMembership {
 
     private ClassicMembership() {}
 
-    static CompletableFuture<JoinGroupResponseData> join(KafkaRequest request, JoinGroupRequestData body)
-            throws FailureException {
+    static CompletableFuture<JoinGroupResponseData> join(KafkaRequest request, JoinGroupRequestData body) {
         String instanceId = Parts.orEmpty(body.groupInstanceId());
         IdOrigin origin = origin(request, body);
         String memberId = origin == IdOrigin.CLIENT
@@ -133,8 +131,7 @@ final class ClassicMembership {
         return response;
     }
 
-    static CompletableFuture<SyncGroupResponseData> sync(KafkaRequest request, SyncGroupRequestData body)
-            throws FailureException {
+    static CompletableFuture<SyncGroupResponseData> sync(KafkaRequest request, SyncGroupRequestData body) {
         Map<String, ClassicSync.Assignment> assignments = new HashMap<>();
         int sizeBytes = Parts.BYTES;
         for (SyncGroupRequestAssignment share : body.assignments()) {
@@ -167,8 +164,7 @@ final class ClassicMembership {
                                 .toArray()));
     }
 
-    static CompletableFuture<HeartbeatResponseData> heartbeat(KafkaRequest request, HeartbeatRequestData body)
-            throws FailureException {
+    static CompletableFuture<HeartbeatResponseData> heartbeat(KafkaRequest request, HeartbeatRequestData body) {
         var heartbeat = new GroupRequest.ClassicHeartbeat(
                 body.groupId(), body.memberId(), Parts.orEmpty(body.groupInstanceId()), body.generationId());
         return request.api()
@@ -177,8 +173,7 @@ final class ClassicMembership {
                 .thenApply(_ -> new HeartbeatResponseData());
     }
 
-    static CompletableFuture<LeaveGroupResponseData> leave(KafkaRequest request, LeaveGroupRequestData body)
-            throws FailureException {
+    static CompletableFuture<LeaveGroupResponseData> leave(KafkaRequest request, LeaveGroupRequestData body) {
         if (request.version() < BATCHED_LEAVE_VERSION) {
             return remove(request, body, new MemberIdentity().setMemberId(body.memberId()))
                     .thenApply(_ -> new LeaveGroupResponseData());
@@ -199,8 +194,8 @@ final class ClassicMembership {
         return error == Errors.NONE || error == Errors.UNKNOWN_MEMBER_ID || error == Errors.FENCED_INSTANCE_ID;
     }
 
-    private static CompletableFuture<?> remove(KafkaRequest request, LeaveGroupRequestData body, MemberIdentity member)
-            throws FailureException {
+    private static CompletableFuture<?> remove(
+            KafkaRequest request, LeaveGroupRequestData body, MemberIdentity member) {
         var remove = new GroupRequest.RemoveMember(
                 body.groupId(),
                 member.memberId(),

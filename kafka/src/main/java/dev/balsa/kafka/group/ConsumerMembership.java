@@ -6,7 +6,6 @@ import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.ClientSoftware;
 import dev.balsa.kafka.protocol.KafkaErrors;
@@ -56,7 +55,7 @@ final class ConsumerMembership {
 
     static CompletableFuture<ConsumerGroupHeartbeatResponseData> heartbeat(
             KafkaRequest request, ConsumerGroupHeartbeatRequestData body) {
-        return Futures.attempt(new ConsumerMembership(request, body)::serve).exceptionally(error -> {
+        return new ConsumerMembership(request, body).serve().exceptionally(error -> {
             Failure failure = Futures.failure(error);
             // This is the error that clients expect for a group of another type.
             Errors code = failure.reason() == ErrorReason.INCONSISTENT_GROUP_PROTOCOL
@@ -68,7 +67,7 @@ final class ConsumerMembership {
         });
     }
 
-    private CompletableFuture<ConsumerGroupHeartbeatResponseData> serve() throws FailureException {
+    private CompletableFuture<ConsumerGroupHeartbeatResponseData> serve() {
         int epoch = body.memberEpoch();
         boolean isAway = epoch == ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH;
         if (isAway || epoch == ConsumerGroupHeartbeatRequest.LEAVE_GROUP_MEMBER_EPOCH) {
@@ -96,11 +95,11 @@ final class ConsumerMembership {
         Subscription wanted = subscription(current);
         return wanted.topics().equals(current.topics()) && wanted.pattern().equals(current.pattern())
                 ? CompletableFuture.completedFuture(member)
-                : Futures.attempt(() -> send(wanted, null));
+                : send(wanted, null);
     }
 
     private CompletableFuture<Member> send(
-            @Nullable Subscription subscription, @Nullable SortedSet<PartitionKey> partitions) throws FailureException {
+            @Nullable Subscription subscription, @Nullable SortedSet<PartitionKey> partitions) {
         int epoch = body.memberEpoch();
         var heartbeat = new GroupRequest.Heartbeat(
                 body.groupId(),

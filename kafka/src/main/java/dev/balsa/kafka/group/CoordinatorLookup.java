@@ -1,9 +1,8 @@
 package dev.balsa.kafka.group;
 
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.CoordinatorLocation;
-import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.List;
@@ -37,18 +36,15 @@ final class CoordinatorLookup {
                         : single(found.getFirst()));
     }
 
-    private static CompletableFuture<CoordinatorLocation> locate(KafkaRequest request, byte type, String key)
-            throws FailureException {
+    private static CompletableFuture<CoordinatorLocation> locate(KafkaRequest request, byte type, String key) {
         if (type == CoordinatorType.GROUP.id()) {
             return request.api().groups().findCoordinator(request, key);
         }
         if (type == CoordinatorType.TRANSACTION.id()) {
             return request.api().transactions().findCoordinator(request, key);
         }
-        throw Failure.of(
-                        ErrorReason.INVALID_REQUEST,
-                        "there are no coordinators of type " + type + "; use a consumer group instead of a share group")
-                .toException();
+        return Futures.failed(Failures.invalid(
+                "there are no coordinators of type " + type + "; use a consumer group instead of a share group"));
     }
 
     private static Coordinator found(KafkaRequest request, String key, CoordinatorLocation location) {

@@ -45,7 +45,9 @@ final class OffsetCommits {
                 body.generationIdOrMemberEpoch(),
                 0,
                 offsets);
-        return Futures.attempt(() -> request.api().offsets().commit(request, commit, sizeBytes))
+        return request.api()
+                .offsets()
+                .commit(request, commit, sizeBytes)
                 .exceptionally(error -> Collections.nCopies(offsets.size(), Optional.of(Futures.failure(error))))
                 .thenApply(failures -> committed(body, failures.iterator()));
     }
@@ -95,9 +97,9 @@ final class OffsetCommits {
                 .forEach(topic -> topic.partitions()
                         .forEach(partition ->
                                 partitions.add(new PartitionId(topic.name(), partition.partitionIndex()))));
-        return Futures.attempt(() -> request.api()
-                        .offsets()
-                        .delete(request, body.groupId(), partitions, Parts.BYTES * (1 + partitions.size())))
+        return request.api()
+                .offsets()
+                .delete(request, body.groupId(), partitions, Parts.BYTES * (1 + partitions.size()))
                 .thenApply(failures -> deleted(body, failures.iterator()))
                 .exceptionally(error -> new OffsetDeleteResponseData()
                         .setErrorCode(GroupAdministration.deletionError(Futures.failure(error))

@@ -4,7 +4,6 @@ import dev.balsa.broker.api.group.GroupOffset;
 import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
@@ -49,7 +48,7 @@ final class OffsetFetches {
     }
 
     private static CompletableFuture<OffsetFetchResponseGroup> fetch(
-            KafkaRequest request, OffsetFetchRequestGroup group, boolean requireStable) throws FailureException {
+            KafkaRequest request, OffsetFetchRequestGroup group, boolean requireStable) {
         List<PartitionId> partitions = partitions(group);
         // Only a null list asks for all offsets.
         boolean asksForNone = group.topics() != null && partitions.isEmpty();

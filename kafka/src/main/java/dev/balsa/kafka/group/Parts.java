@@ -2,13 +2,13 @@ package dev.balsa.kafka.group;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.kafka.protocol.Chunks;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -20,19 +20,15 @@ final class Parts {
     /** Keeps one request from filling a coordinator's queue. */
     private static final int MAX_IN_FLIGHT = 100;
 
-    interface Operation<K, R> {
-        CompletableFuture<R> start(K key) throws FailureException;
-    }
-
     private Parts() {}
 
     /** Returns one result per distinct key, in order. */
     static <K, R> CompletableFuture<List<R>> each(
-            List<K> keys, Operation<K, R> operation, BiFunction<K, Failure, R> onFailure) {
+            List<K> keys, Function<K, CompletableFuture<R>> operation, BiFunction<K, Failure, R> onFailure) {
         List<Supplier<CompletableFuture<R>>> operations = new ArrayList<>();
         for (K key : new LinkedHashSet<>(keys)) {
-            operations.add(() -> Futures.attempt(() -> operation.start(key))
-                    .exceptionally(error -> onFailure.apply(key, Futures.failure(error))));
+            operations.add(
+                    () -> operation.apply(key).exceptionally(error -> onFailure.apply(key, Futures.failure(error))));
         }
         return Chunks.run(operations, MAX_IN_FLIGHT);
     }

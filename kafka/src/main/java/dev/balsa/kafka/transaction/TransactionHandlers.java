@@ -5,7 +5,6 @@ import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TopicImage;
@@ -100,7 +99,9 @@ public final class TransactionHandlers {
         String name = body.transactionalId();
         if (name == null) {
             // As in Kafka, an idempotent producer gets a new id, whichever it had before.
-            return Futures.attempt(() -> request.api().produce().initProducer(request))
+            return request.api()
+                    .produce()
+                    .initProducer(request)
                     .handle((id, thrown) -> thrown == null
                             ? new InitProducerIdResponseData().setProducerId(id)
                             : initFailed(idError(Futures.failure(thrown))));
@@ -113,7 +114,9 @@ public final class TransactionHandlers {
                 body.producerId() > 0 ? new ProducerEpoch(body.producerId(), body.producerEpoch()) : null;
         String instanceId = current == null ? "" : "kafka-" + current.producerId() + "-" + current.epoch();
         var init = new TransactionRequest.Init(name, body.transactionTimeoutMs(), instanceId, current);
-        return Futures.attempt(() -> request.api().transactions().init(request, init))
+        return request.api()
+                .transactions()
+                .init(request, init)
                 .handle((next, thrown) -> thrown == null
                         ? new InitProducerIdResponseData()
                                 .setProducerId(next.producerId())
@@ -187,22 +190,21 @@ public final class TransactionHandlers {
     }
 
     private static CompletableFuture<AddOffsetsToTxnResponseData> addOffsets(
-            KafkaRequest request, AddOffsetsToTxnRequestData body) throws FailureException {
+            KafkaRequest request, AddOffsetsToTxnRequestData body) {
         var transaction = new TransactionIdentity(body.transactionalId(), body.producerId(), body.producerEpoch());
         return request.api()
                 .groups()
                 .findCoordinator(request, body.groupId())
-                .thenCompose(group -> Futures.attempt(() -> request.api()
+                .thenCompose(group -> request.api()
                         .transactions()
                         .addPartitions(
                                 request, transaction, List.of(new PartitionId(GroupTopic.NAME, group.partition())))
-                        .thenApply(_ -> Errors.NONE)))
+                        .thenApply(_ -> Errors.NONE))
                 .exceptionally(thrown -> error(thrown, request.version() >= FIRST_VERSION_WITH_FENCED_ERROR))
                 .thenApply(error -> new AddOffsetsToTxnResponseData().setErrorCode(error.code()));
     }
 
-    private static CompletableFuture<EndTxnResponseData> end(KafkaRequest request, EndTxnRequestData body)
-            throws FailureException {
+    private static CompletableFuture<EndTxnResponseData> end(KafkaRequest request, EndTxnRequestData body) {
         var transaction = new TransactionIdentity(body.transactionalId(), body.producerId(), body.producerEpoch());
         boolean keepsEpoch = request.version() < FIRST_VERSION_OF_PROTOCOL_2;
         return request.api()
@@ -253,11 +255,10 @@ public final class TransactionHandlers {
                 body.generationIdOrMemberEpoch(),
                 0,
                 offsets);
-        int chargedBytes = sizeBytes;
-        return Futures.attempt(() -> request.api()
-                        .offsets()
-                        .commitInTransaction(request, transaction, commit, chargedBytes)
-                        .thenApply(_ -> Errors.NONE))
+        return request.api()
+                .offsets()
+                .commitInTransaction(request, transaction, commit, sizeBytes)
+                .thenApply(_ -> Errors.NONE)
                 .exceptionally(thrown -> commitError(Futures.failure(thrown), request.version()))
                 .thenApply(error -> committed(body, error));
     }

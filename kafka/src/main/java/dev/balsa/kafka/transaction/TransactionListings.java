@@ -66,28 +66,27 @@ public final class TransactionListings {
     private static CompletableFuture<DescribeTransactionsResponseData.TransactionState> describe(
             KafkaRequest request, String name) {
         var result = new DescribeTransactionsResponseData.TransactionState().setTransactionalId(name);
-        return Futures.attempt(() -> request.api().transactions().describe(request, name))
-                .handle((found, thrown) -> {
-                    if (thrown != null) {
-                        Failure failure = Futures.failure(thrown);
-                        Errors error = failure.reason() == ErrorReason.UNKNOWN_TRANSACTIONAL_ID
-                                ? Errors.TRANSACTIONAL_ID_NOT_FOUND
-                                : KafkaErrors.coordinator(failure);
-                        return result.setErrorCode(error.code());
-                    }
-                    Map<String, TopicData> topics = new TreeMap<>();
-                    for (TopicPartition partition : found.getPartitionsList()) {
-                        topics.computeIfAbsent(partition.getTopic(), topic -> new TopicData().setTopic(topic))
-                                .partitions()
-                                .add(partition.getPartition());
-                    }
-                    result.topics().addAll(topics.values());
-                    return result.setTransactionState(name(found.getState()))
-                            .setTransactionTimeoutMs(found.getTransactionTimeoutMs())
-                            .setTransactionStartTimeMs(found.hasStartedAtMs() ? found.getStartedAtMs() : -1)
-                            .setProducerId(found.getProducerId())
-                            .setProducerEpoch((short) found.getProducerEpoch());
-                });
+        return request.api().transactions().describe(request, name).handle((found, thrown) -> {
+            if (thrown != null) {
+                Failure failure = Futures.failure(thrown);
+                Errors error = failure.reason() == ErrorReason.UNKNOWN_TRANSACTIONAL_ID
+                        ? Errors.TRANSACTIONAL_ID_NOT_FOUND
+                        : KafkaErrors.coordinator(failure);
+                return result.setErrorCode(error.code());
+            }
+            Map<String, TopicData> topics = new TreeMap<>();
+            for (TopicPartition partition : found.getPartitionsList()) {
+                topics.computeIfAbsent(partition.getTopic(), topic -> new TopicData().setTopic(topic))
+                        .partitions()
+                        .add(partition.getPartition());
+            }
+            result.topics().addAll(topics.values());
+            return result.setTransactionState(name(found.getState()))
+                    .setTransactionTimeoutMs(found.getTransactionTimeoutMs())
+                    .setTransactionStartTimeMs(found.hasStartedAtMs() ? found.getStartedAtMs() : -1)
+                    .setProducerId(found.getProducerId())
+                    .setProducerEpoch((short) found.getProducerEpoch());
+        });
     }
 
     private static CompletableFuture<ListTransactionsResponseData> list(

@@ -70,8 +70,7 @@ public final class AdminApi {
     /** @param awaitLeaders wait up to 10 s for all partitions to elect leaders; succeeds even if they do not */
     public CompletableFuture<CommandResult.TopicChanged> createTopic(
             RequestContext context, ControllerCommand.CreateTopic command, boolean awaitLeaders) {
-        return Futures.attempt(() -> {
-            Access access = accessControl.of(context);
+        return accessControl.serve(context, access -> {
             access.requireAndAudit(
                     "CreateTopic " + command.name(), AclOperation.CREATE, access.creationResource(command.name()));
             return checkJournal(command.configs())
@@ -183,8 +182,7 @@ public final class AdminApi {
 
     /** Lists the topics that the principal may describe, sorted by name. */
     public CompletableFuture<ListTopicsResponse> listTopics(RequestContext context, ListTopicsRequest request) {
-        return Futures.attempt(() -> {
-            Access access = accessControl.of(context);
+        return accessControl.serve(context, access -> {
             return controller.read(context.timeoutNanos()).thenApply(image -> page(access, image, request));
         });
     }

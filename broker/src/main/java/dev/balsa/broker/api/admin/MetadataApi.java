@@ -69,27 +69,27 @@ public final class MetadataApi {
      *
      * @return by name, the errors that asking again will not resolve
      */
-    public CompletableFuture<Map<String, Failure>> autoCreate(RequestContext context, List<String> topicNames)
-            throws FailureException {
-        Failures.checkRange("the number of topics to create", topicNames.size(), 0, MAX_AUTO_CREATED_TOPICS);
-        Access access = accessControl.of(context);
-        List<String> allowed = new ArrayList<>();
-        Map<String, Failure> permanent = new TreeMap<>();
-        for (String name : topicNames) {
-            boolean wouldCreate = !autoCreation.equals(TopicAutoCreation.DISABLED)
-                    && access.mayDescribeTopic(name)
-                    && metadata.image().topic(name) == null;
-            Failure denial = wouldCreate ? access.denial(AclOperation.CREATE, access.creationResource(name)) : null;
-            if (denial != null) {
-                permanent.put(name, denial);
-            } else if (access.mayCreateTopic(name) && access.mayDescribeTopic(name)) {
-                allowed.add(name);
+    public CompletableFuture<Map<String, Failure>> autoCreate(RequestContext context, List<String> topicNames) {
+        return accessControl.serve(context, access -> {
+            Failures.checkRange("the number of topics to create", topicNames.size(), 0, MAX_AUTO_CREATED_TOPICS);
+            List<String> allowed = new ArrayList<>();
+            Map<String, Failure> permanent = new TreeMap<>();
+            for (String name : topicNames) {
+                boolean wouldCreate = !autoCreation.equals(TopicAutoCreation.DISABLED)
+                        && access.mayDescribeTopic(name)
+                        && metadata.image().topic(name) == null;
+                Failure denial = wouldCreate ? access.denial(AclOperation.CREATE, access.creationResource(name)) : null;
+                if (denial != null) {
+                    permanent.put(name, denial);
+                } else if (access.mayCreateTopic(name) && access.mayDescribeTopic(name)) {
+                    allowed.add(name);
+                }
             }
-        }
-        return autoCreation.ensure(access, allowed).thenApply(failures -> {
-            permanent.putAll(failures);
-            permanent.values().removeIf(failure -> failure.reason().isRetriable());
-            return permanent;
+            return autoCreation.ensure(access, allowed).thenApply(failures -> {
+                permanent.putAll(failures);
+                permanent.values().removeIf(failure -> failure.reason().isRetriable());
+                return permanent;
+            });
         });
     }
 

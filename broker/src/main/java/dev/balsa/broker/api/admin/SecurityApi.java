@@ -3,7 +3,6 @@ package dev.balsa.broker.api.admin;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
-import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.controller.CommandResult;
@@ -228,8 +227,7 @@ public final class SecurityApi {
 
     private CompletableFuture<List<SecurityEntry>> change(
             RequestContext context, String action, AclOperation operation, SecurityRequest request) {
-        return Futures.attempt(() -> {
-            Access access = accessControl.of(context);
+        return accessControl.serve(context, access -> {
             access.requireAndAudit(action, operation, Resource.CLUSTER);
             // A principal must not restore its own rights with a command that is queued behind their removal.
             var command = new ControllerCommand.Conditional(

@@ -41,38 +41,43 @@ public final class ClassicGroupApi {
      *
      * @return the group in the member's generation; empty if the client must repeat its join with the offered id
      */
-    public CompletableFuture<Optional<Group>> join(RequestContext context, GroupRequest.ClassicJoin join, int sizeBytes)
-            throws FailureException {
-        accessControl.of(context).require(AclOperation.READ, Resource.group(join.group()));
-        checkHasMetadata();
-        return await(context, join, sizeBytes).thenApply(reply -> Optional.ofNullable(reply.group()));
+    public CompletableFuture<Optional<Group>> join(
+            RequestContext context, GroupRequest.ClassicJoin join, int sizeBytes) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.READ, Resource.group(join.group()));
+            checkHasMetadata();
+            return await(context, join, sizeBytes).thenApply(reply -> Optional.ofNullable(reply.group()));
+        });
     }
 
     /** Waits for the leader's assignment, and returns the stable group. */
-    public CompletableFuture<Group> sync(RequestContext context, GroupRequest.ClassicSync sync, int sizeBytes)
-            throws FailureException {
-        accessControl.of(context).require(AclOperation.READ, Resource.group(sync.group()));
-        return await(context, sync, sizeBytes)
-                .thenApply(reply -> Objects.requireNonNull(reply.group(), "sync response without a group"));
+    public CompletableFuture<Group> sync(RequestContext context, GroupRequest.ClassicSync sync, int sizeBytes) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.READ, Resource.group(sync.group()));
+            return await(context, sync, sizeBytes)
+                    .thenApply(reply -> Objects.requireNonNull(reply.group(), "sync response without a group"));
+        });
     }
 
     public CompletableFuture<?> heartbeat(
-            RequestContext context, GroupRequest.ClassicHeartbeat heartbeat, int sizeBytes) throws FailureException {
-        accessControl.of(context).require(AclOperation.READ, Resource.group(heartbeat.group()));
-        return router.submitInOrder(context, heartbeat, sizeBytes, clock.nanos() + context.timeoutNanos());
+            RequestContext context, GroupRequest.ClassicHeartbeat heartbeat, int sizeBytes) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.READ, Resource.group(heartbeat.group()));
+            return router.submitInOrder(context, heartbeat, sizeBytes, clock.nanos() + context.timeoutNanos());
+        });
     }
 
     /** Removes a member from a group of either type. The cause is truncated to 249 characters. */
-    public CompletableFuture<?> remove(RequestContext context, GroupRequest.RemoveMember remove, int sizeBytes)
-            throws FailureException {
-        accessControl.of(context).require(AclOperation.READ, Resource.group(remove.group()));
-        GroupRequest truncated = new GroupRequest.RemoveMember(
-                remove.group(), remove.memberId(), remove.instanceId(), GroupApi.truncate(remove.cause()));
-        return router.submit(truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
+    public CompletableFuture<?> remove(RequestContext context, GroupRequest.RemoveMember remove, int sizeBytes) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.READ, Resource.group(remove.group()));
+            GroupRequest truncated = new GroupRequest.RemoveMember(
+                    remove.group(), remove.memberId(), remove.instanceId(), GroupApi.truncate(remove.cause()));
+            return router.submit(truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
+        });
     }
 
-    private CompletableFuture<CoordinatorReply> await(RequestContext context, GroupRequest request, int sizeBytes)
-            throws FailureException {
+    private CompletableFuture<CoordinatorReply> await(RequestContext context, GroupRequest request, int sizeBytes) {
         long deadlineNanos = clock.nanos() + context.timeoutNanos();
         return router.route(request.group(), coordinator -> {
             CompletableFuture<CoordinatorReply> reply =

@@ -42,7 +42,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Consumer group membership and inspection. Methods that name a group throw {@code INVALID_GROUP_ID} for an
+ * Consumer group membership and inspection. Methods that name a group fail with {@code INVALID_GROUP_ID} for an
  * invalid name. A {@code sizeBytes} parameter is the encoded size of the request, which counts against the
  * coordinator's queue limit.
  */
@@ -118,10 +118,11 @@ public final class GroupApi {
     }
 
     /** Finds the group's coordinator. Any broker serves this request. */
-    public CompletableFuture<CoordinatorLocation> findCoordinator(RequestContext context, String group)
-            throws FailureException {
-        accessControl.of(context).require(AclOperation.DESCRIBE, Resource.group(group));
-        return router.find(group);
+    public CompletableFuture<CoordinatorLocation> findCoordinator(RequestContext context, String group) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.DESCRIBE, Resource.group(group));
+            return router.find(group);
+        });
     }
 
     /**
@@ -130,23 +131,25 @@ public final class GroupApi {
      * @param maxWaitMs how long to long poll for a new assignment; clamped to 0..30,000
      */
     public CompletableFuture<Member> heartbeat(
-            RequestContext context, GroupRequest.Heartbeat heartbeat, int maxWaitMs, int sizeBytes)
-            throws FailureException {
-        Access access = accessControl.of(context);
-        GroupRequest.Heartbeat authorized = authorize(access, heartbeat);
-        long timeoutNanos = context.timeoutNanos(heartbeatTimeoutMs(maxWaitMs));
-        long deadlineNanos = clock.nanos() + timeoutNanos;
-        int waitMs = Math.clamp(maxWaitMs, 0, Math.clamp(TimeUnit.NANOSECONDS.toMillis(timeoutNanos), 1, MAX_WAIT_MS));
-        return router.route(
-                        heartbeat.group(),
-                        coordinator ->
-                                coordinator.submit(authorized, context.sequence(), sizeBytes, waitMs, deadlineNanos))
-                .thenCompose(reply -> Futures.attempt(() -> {
-                    Member member = Objects.requireNonNull(reply.member(), "heartbeat response without a member");
-                    // The request omits an unchanged subscription, and the ACLs may have changed during the long poll.
-                    requireStoredSubscription(accessControl.of(context), heartbeat.group(), member);
-                    return CompletableFuture.completedFuture(member);
-                }));
+            RequestContext context, GroupRequest.Heartbeat heartbeat, int maxWaitMs, int sizeBytes) {
+        return accessControl.serve(context, access -> {
+            GroupRequest.Heartbeat authorized = authorize(access, heartbeat);
+            long timeoutNanos = context.timeoutNanos(heartbeatTimeoutMs(maxWaitMs));
+            long deadlineNanos = clock.nanos() + timeoutNanos;
+            int waitMs =
+                    Math.clamp(maxWaitMs, 0, Math.clamp(TimeUnit.NANOSECONDS.toMillis(timeoutNanos), 1, MAX_WAIT_MS));
+            return router.route(
+                            heartbeat.group(),
+                            coordinator -> coordinator.submit(
+                                    authorized, context.sequence(), sizeBytes, waitMs, deadlineNanos))
+                    .thenCompose(reply -> accessControl.serve(context, current -> {
+                        Member member = Objects.requireNonNull(reply.member(), "heartbeat response without a member");
+                        // The request omits an unchanged subscription, and the ACLs may have changed during the long
+                        // poll.
+                        requireStoredSubscription(current, heartbeat.group(), member);
+                        return CompletableFuture.completedFuture(member);
+                    }));
+        });
     }
 
     /** Returns the heartbeat with its pattern, if any, limited to the topics that the principal may describe. */
@@ -181,35 +184,43 @@ public final class GroupApi {
     }
 
     /** Removes a member. The cause is kept in the rebalance history, truncated to 249 characters. */
-    public CompletableFuture<?> leave(RequestContext context, GroupRequest.Leave leave, int sizeBytes)
-            throws FailureException {
-        accessControl.of(context).require(AclOperation.READ, Resource.group(leave.group()));
-        GroupRequest truncated = new GroupRequest.Leave(
-                leave.group(), leave.memberId(), leave.memberEpoch(), leave.keepPartitions(), truncate(leave.cause()));
-        return router.submitInOrder(context, truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
+    public CompletableFuture<?> leave(RequestContext context, GroupRequest.Leave leave, int sizeBytes) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.READ, Resource.group(leave.group()));
+            GroupRequest truncated = new GroupRequest.Leave(
+                    leave.group(),
+                    leave.memberId(),
+                    leave.memberEpoch(),
+                    leave.keepPartitions(),
+                    truncate(leave.cause()));
+            return router.submitInOrder(context, truncated, sizeBytes, clock.nanos() + context.timeoutNanos());
+        });
     }
 
     /** Deletes an empty group and its offsets. Fails with {@code UNSTABLE_OFFSET} while it has pending offsets. */
-    public CompletableFuture<?> delete(RequestContext context, String group) throws FailureException {
-        accessControl.of(context).requireAndAudit("DeleteGroup", AclOperation.DELETE, Resource.group(group));
-        return router.submit(
-                new GroupRequest.RemoveGroup(group),
-                pending -> pending.of(group).isEmpty(),
-                group.length(),
-                clock.nanos() + context.timeoutNanos());
+    public CompletableFuture<?> delete(RequestContext context, String group) {
+        return accessControl.serve(context, access -> {
+            access.requireAndAudit("DeleteGroup", AclOperation.DELETE, Resource.group(group));
+            return router.submit(
+                    new GroupRequest.RemoveGroup(group),
+                    pending -> pending.of(group).isEmpty(),
+                    group.length(),
+                    clock.nanos() + context.timeoutNanos());
+        });
     }
 
     /** Reads a group linearizably. Fails with {@code UNKNOWN_GROUP} if it does not exist. */
-    public CompletableFuture<Description> describe(RequestContext context, String group) throws FailureException {
-        Access access = accessControl.of(context);
-        access.require(AclOperation.DESCRIBE, Resource.group(group));
-        return router.read(
-                group,
-                clock.nanos() + context.timeoutNanos(),
-                (coordinator, snapshot) -> CompletableFuture.completedFuture(new Description(
-                        visibleTo(access, GroupRouter.existing(snapshot.state(), group)),
-                        router.leader(coordinator.partition()),
-                        snapshot.heartbeatAgeMs())));
+    public CompletableFuture<Description> describe(RequestContext context, String group) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.DESCRIBE, Resource.group(group));
+            return router.read(
+                    group,
+                    clock.nanos() + context.timeoutNanos(),
+                    (coordinator, snapshot) -> CompletableFuture.completedFuture(new Description(
+                            visibleTo(access, GroupRouter.existing(snapshot.state(), group)),
+                            router.leader(coordinator.partition()),
+                            snapshot.heartbeatAgeMs())));
+        });
     }
 
     /**
@@ -218,9 +229,9 @@ public final class GroupApi {
      */
     public CompletableFuture<ListGroupsResponse> list(RequestContext context, ListGroupsRequest request) {
         int pageSize = request.getPageSize() <= 0 ? MAX_PAGE_SIZE : Math.min(request.getPageSize(), MAX_PAGE_SIZE);
-        return Futures.attempt(() -> list(
-                accessControl.of(context),
-                request.toBuilder().setPageSize(pageSize).build()));
+        return accessControl.serve(
+                context,
+                access -> list(access, request.toBuilder().setPageSize(pageSize).build()));
     }
 
     private CompletableFuture<ListGroupsResponse> list(Access access, ListGroupsRequest query) {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.group;
 
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.routing.CoordinatorRouter;
 import dev.balsa.broker.api.routing.InternalTopic;
@@ -37,14 +38,13 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
         GroupName.check(group);
     }
 
-    CompletableFuture<CoordinatorReply> submit(GroupRequest request, int sizeBytes, long deadlineNanos)
-            throws FailureException {
+    CompletableFuture<CoordinatorReply> submit(GroupRequest request, int sizeBytes, long deadlineNanos) {
         return route(request.group(), coordinator -> coordinator.submit(request, sizeBytes, 0, deadlineNanos));
     }
 
     /** Submits a request of a member, with its {@link RequestContext#sequence}. */
     CompletableFuture<CoordinatorReply> submitInOrder(
-            RequestContext client, GroupRequest request, int sizeBytes, long deadlineNanos) throws FailureException {
+            RequestContext client, GroupRequest request, int sizeBytes, long deadlineNanos) {
         return route(
                 request.group(),
                 coordinator -> coordinator.submit(request, client.sequence(), sizeBytes, 0, deadlineNanos));
@@ -52,8 +52,7 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
 
     /** Submits a request after a brief wait for the markers that it depends on. */
     CompletableFuture<CoordinatorReply> submit(
-            GroupRequest request, Predicate<PendingOffsets> isStable, int sizeBytes, long deadlineNanos)
-            throws FailureException {
+            GroupRequest request, Predicate<PendingOffsets> isStable, int sizeBytes, long deadlineNanos) {
         return route(
                 request.group(),
                 coordinator -> coordinator
@@ -67,28 +66,20 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
                 throws FailureException;
     }
 
-    <T> CompletableFuture<T> read(String group, long deadlineNanos, Reader<T> reader) throws FailureException {
+    <T> CompletableFuture<T> read(String group, long deadlineNanos, Reader<T> reader) {
         return read(group, _ -> true, deadlineNanos, reader);
     }
 
     /** Reads after a brief wait for the markers that the result depends on. */
     <T> CompletableFuture<T> read(
-            String group, Predicate<PendingOffsets> isStable, long deadlineNanos, Reader<T> reader)
-            throws FailureException {
+            String group, Predicate<PendingOffsets> isStable, long deadlineNanos, Reader<T> reader) {
         return route(
                 group,
                 coordinator -> coordinator
                         .awaitMarkers(isStable, deadlineNanos)
                         .thenCompose(_ -> coordinator.read(group, deadlineNanos))
                         .thenComposeAsync(
-                                snapshot -> {
-                                    try {
-                                        return reader.read(coordinator, snapshot);
-                                    } catch (FailureException e) {
-                                        return CompletableFuture.failedFuture(e);
-                                    }
-                                },
-                                executor));
+                                snapshot -> Futures.attempt(() -> reader.read(coordinator, snapshot)), executor));
     }
 
     /** Reads all groups of one partition of the group topic. */

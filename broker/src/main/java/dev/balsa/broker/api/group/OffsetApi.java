@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Committed offsets and lag of consumer groups, served by the group's coordinator. Reads are linearizable. All
- * methods throw {@code INVALID_GROUP_ID} for an invalid group name.
+ * methods fail with {@code INVALID_GROUP_ID} for an invalid group name.
  */
 public final class OffsetApi {
     /** Estimated size of one offset in the coordinator's queue. */
@@ -81,17 +81,18 @@ public final class OffsetApi {
      * @return one element per offset, in order: its error, or empty if it was committed
      */
     public CompletableFuture<List<Optional<Failure>>> commit(
-            RequestContext context, GroupRequest.Commit commit, int sizeBytes) throws FailureException {
-        Access access = accessControl.of(context);
-        access.require(AclOperation.READ, Resource.group(commit.group()));
-        List<Optional<Failure>> denials = denials(access, commit);
-        List<GroupRequest.Commit.Offset> allowed = Denials.allowed(commit.offsets(), denials);
-        if (allowed.isEmpty() && !denials.isEmpty()) {
-            return CompletableFuture.completedFuture(denials);
-        }
-        checkUnambiguous(allowed);
-        return router.submit(commit.withOffsets(allowed), sizeBytes, deadlineNanos(context))
-                .thenApply(reply -> Denials.merge(denials, errors(reply), Optional::of));
+            RequestContext context, GroupRequest.Commit commit, int sizeBytes) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.READ, Resource.group(commit.group()));
+            List<Optional<Failure>> denials = denials(access, commit);
+            List<GroupRequest.Commit.Offset> allowed = Denials.allowed(commit.offsets(), denials);
+            if (allowed.isEmpty() && !denials.isEmpty()) {
+                return CompletableFuture.completedFuture(denials);
+            }
+            checkUnambiguous(allowed);
+            return router.submit(commit.withOffsets(allowed), sizeBytes, deadlineNanos(context))
+                    .thenApply(reply -> Denials.merge(denials, errors(reply), Optional::of));
+        });
     }
 
     /**
@@ -101,22 +102,22 @@ public final class OffsetApi {
      * @param sizeBytes as for {@link #commit}
      */
     public CompletableFuture<?> commitInTransaction(
-            RequestContext context, TransactionIdentity transaction, GroupRequest.Commit commit, int sizeBytes)
-            throws FailureException {
-        Access access = accessControl.of(context);
-        access.require(AclOperation.WRITE, Resource.transactionalId(transaction.transactionalId()));
-        access.require(AclOperation.READ, Resource.group(commit.group()));
-        Optional<Failure> denial =
-                denials(access, commit).stream().flatMap(Optional::stream).findFirst();
-        if (denial.isPresent()) {
-            throw denial.get().toException();
-        }
-        checkUnambiguous(commit.offsets());
-        long deadlineNanos = deadlineNanos(context);
-        return router.route(
-                commit.group(),
-                coordinator ->
-                        coordinator.commitInTransaction(transaction, commit, registrar, sizeBytes, deadlineNanos));
+            RequestContext context, TransactionIdentity transaction, GroupRequest.Commit commit, int sizeBytes) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.WRITE, Resource.transactionalId(transaction.transactionalId()));
+            access.require(AclOperation.READ, Resource.group(commit.group()));
+            Optional<Failure> denial =
+                    denials(access, commit).stream().flatMap(Optional::stream).findFirst();
+            if (denial.isPresent()) {
+                throw denial.get().toException();
+            }
+            checkUnambiguous(commit.offsets());
+            long deadlineNanos = deadlineNanos(context);
+            return router.route(
+                    commit.group(),
+                    coordinator ->
+                            coordinator.commitInTransaction(transaction, commit, registrar, sizeBytes, deadlineNanos));
+        });
     }
 
     private List<Optional<Failure>> denials(Access access, GroupRequest.Commit commit) {
@@ -162,25 +163,26 @@ public final class OffsetApi {
      * @param requireStable whether a partition with a pending offset fails, after a brief wait for its marker
      */
     public CompletableFuture<List<Fetched>> fetch(
-            RequestContext context, String name, List<PartitionId> partitions, boolean requireStable)
-            throws FailureException {
-        Access access = accessControl.of(context);
-        access.require(AclOperation.DESCRIBE, Resource.group(name));
-        List<Optional<Failure>> denials = Denials.of(
-                partitions, partition -> access.denial(AclOperation.DESCRIBE, Resource.topic(partition.topic())));
-        List<PartitionId> allowed = Denials.allowed(partitions, denials);
-        CompletableFuture<List<Fetched>> read = allowed.isEmpty() && !partitions.isEmpty()
-                ? CompletableFuture.completedFuture(List.of())
-                : read(context, name, allowed, requireStable);
-        return read.thenApply(fetched -> partitions.isEmpty()
-                ? fetched.stream()
-                        .filter(one ->
-                                access.mayDescribeTopic(one.offset().partition().topic()))
-                        .toList()
-                : Denials.mergeIndexed(
-                        denials,
-                        fetched,
-                        (index, denial) -> new Fetched(new GroupOffset(partitions.get(index), null, null), denial)));
+            RequestContext context, String name, List<PartitionId> partitions, boolean requireStable) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.DESCRIBE, Resource.group(name));
+            List<Optional<Failure>> denials = Denials.of(
+                    partitions, partition -> access.denial(AclOperation.DESCRIBE, Resource.topic(partition.topic())));
+            List<PartitionId> allowed = Denials.allowed(partitions, denials);
+            CompletableFuture<List<Fetched>> read = allowed.isEmpty() && !partitions.isEmpty()
+                    ? CompletableFuture.completedFuture(List.of())
+                    : read(context, name, allowed, requireStable);
+            return read.thenApply(fetched -> partitions.isEmpty()
+                    ? fetched.stream()
+                            .filter(one -> access.mayDescribeTopic(
+                                    one.offset().partition().topic()))
+                            .toList()
+                    : Denials.mergeIndexed(
+                            denials,
+                            fetched,
+                            (index, denial) ->
+                                    new Fetched(new GroupOffset(partitions.get(index), null, null), denial)));
+        });
     }
 
     private CompletableFuture<List<Fetched>> read(
@@ -229,16 +231,17 @@ public final class OffsetApi {
      * @return one element per partition, in order: its error, or empty if its offset was deleted
      */
     public CompletableFuture<List<Optional<Failure>>> delete(
-            RequestContext context, String group, List<PartitionId> partitions, int sizeBytes) throws FailureException {
-        Access access = accessControl.of(context);
-        access.requireAndAudit("DeleteOffsets", AclOperation.DELETE, Resource.group(group));
-        List<Optional<Failure>> denials = Denials.of(
-                partitions, partition -> access.denial(AclOperation.READ, Resource.topic(partition.topic())));
-        List<PartitionId> allowed = Denials.allowed(partitions, denials);
-        return allowed.isEmpty() && !denials.isEmpty()
-                ? CompletableFuture.completedFuture(denials)
-                : remove(context, group, allowed, sizeBytes)
-                        .thenApply(errors -> Denials.merge(denials, errors, Optional::of));
+            RequestContext context, String group, List<PartitionId> partitions, int sizeBytes) {
+        return accessControl.serve(context, access -> {
+            access.requireAndAudit("DeleteOffsets", AclOperation.DELETE, Resource.group(group));
+            List<Optional<Failure>> denials = Denials.of(
+                    partitions, partition -> access.denial(AclOperation.READ, Resource.topic(partition.topic())));
+            List<PartitionId> allowed = Denials.allowed(partitions, denials);
+            return allowed.isEmpty() && !denials.isEmpty()
+                    ? CompletableFuture.completedFuture(denials)
+                    : remove(context, group, allowed, sizeBytes)
+                            .thenApply(errors -> Denials.merge(denials, errors, Optional::of));
+        });
     }
 
     private CompletableFuture<List<Optional<Failure>>> remove(
@@ -270,34 +273,34 @@ public final class OffsetApi {
      *
      * @return the changes, sorted by topic name and partition
      */
-    public CompletableFuture<List<OffsetReset.Change>> reset(RequestContext context, OffsetReset reset)
-            throws FailureException {
-        Access access = accessControl.of(context);
-        access.requireAndAudit("ResetOffsets", AclOperation.READ, Resource.group(reset.group()));
-        for (String topic : Stream.concat(
-                        reset.topics().stream(), reset.partitions().stream().map(PartitionId::topic))
-                .toList()) {
-            access.require(AclOperation.READ, Resource.topic(topic));
-        }
-        long deadlineNanos = deadlineNanos(context);
-        return router.read(
-                reset.group(), isStable(reset.group(), List.of()), deadlineNanos, (coordinator, snapshot) -> {
-                    Group group = snapshot.state().group(reset.group());
-                    TopicCatalog catalog = topics.catalog();
-                    List<GroupOffset> offsets = GroupOffset.of(group, reset.keys(group, catalog), catalog).stream()
-                            .filter(offset -> access.allows(
-                                    AclOperation.READ,
-                                    Resource.topic(offset.partition().topic())))
-                            .toList();
-                    OptionalLong timestampMs = reset.timestampMs(wallClock.millis());
-                    List<PartitionPositions.Query> queries = offsets.stream()
-                            .map(offset ->
-                                    new PartitionPositions.Query(offset.partition(), OptionalLong.empty(), timestampMs))
-                            .toList();
-                    return positions
-                            .find(queries, deadlineNanos)
-                            .thenCompose(found -> applyReset(coordinator, reset, offsets, found, deadlineNanos));
-                });
+    public CompletableFuture<List<OffsetReset.Change>> reset(RequestContext context, OffsetReset reset) {
+        return accessControl.serve(context, access -> {
+            access.requireAndAudit("ResetOffsets", AclOperation.READ, Resource.group(reset.group()));
+            for (String topic : Stream.concat(
+                            reset.topics().stream(), reset.partitions().stream().map(PartitionId::topic))
+                    .toList()) {
+                access.require(AclOperation.READ, Resource.topic(topic));
+            }
+            long deadlineNanos = deadlineNanos(context);
+            return router.read(
+                    reset.group(), isStable(reset.group(), List.of()), deadlineNanos, (coordinator, snapshot) -> {
+                        Group group = snapshot.state().group(reset.group());
+                        TopicCatalog catalog = topics.catalog();
+                        List<GroupOffset> offsets = GroupOffset.of(group, reset.keys(group, catalog), catalog).stream()
+                                .filter(offset -> access.allows(
+                                        AclOperation.READ,
+                                        Resource.topic(offset.partition().topic())))
+                                .toList();
+                        OptionalLong timestampMs = reset.timestampMs(wallClock.millis());
+                        List<PartitionPositions.Query> queries = offsets.stream()
+                                .map(offset -> new PartitionPositions.Query(
+                                        offset.partition(), OptionalLong.empty(), timestampMs))
+                                .toList();
+                        return positions
+                                .find(queries, deadlineNanos)
+                                .thenCompose(found -> applyReset(coordinator, reset, offsets, found, deadlineNanos));
+                    });
+        });
     }
 
     private static CompletableFuture<List<OffsetReset.Change>> applyReset(
@@ -334,16 +337,19 @@ public final class OffsetApi {
      *
      * @param topicNames the topics to include; empty for all
      */
-    public CompletableFuture<GroupLag> lag(RequestContext context, String name, List<String> topicNames)
-            throws FailureException {
-        Access access = accessControl.of(context);
-        access.require(AclOperation.DESCRIBE, Resource.group(name));
-        long deadlineNanos = deadlineNanos(context);
-        return router.read(
-                name,
-                deadlineNanos,
-                (_, snapshot) -> measureLag(
-                        access, GroupRouter.existing(snapshot.state(), name), Set.copyOf(topicNames), deadlineNanos));
+    public CompletableFuture<GroupLag> lag(RequestContext context, String name, List<String> topicNames) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.DESCRIBE, Resource.group(name));
+            long deadlineNanos = deadlineNanos(context);
+            return router.read(
+                    name,
+                    deadlineNanos,
+                    (_, snapshot) -> measureLag(
+                            access,
+                            GroupRouter.existing(snapshot.state(), name),
+                            Set.copyOf(topicNames),
+                            deadlineNanos));
+        });
     }
 
     private CompletableFuture<GroupLag> measureLag(

@@ -52,15 +52,14 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
         return topic.partitions();
     }
 
-    public final CompletableFuture<CoordinatorLocation> find(String key) throws FailureException {
+    public final CompletableFuture<CoordinatorLocation> find(String key) {
         return locate(key)
                 .thenCompose(location ->
                         location.leader().isKnown() ? CompletableFuture.completedFuture(location) : noCoordinator());
     }
 
     /** Runs the action if this broker coordinates the key. */
-    public final <T> CompletableFuture<T> route(String key, Function<C, CompletableFuture<T>> action)
-            throws FailureException {
+    public final <T> CompletableFuture<T> route(String key, Function<C, CompletableFuture<T>> action) {
         return locate(key).thenCompose(location -> {
             LeaderAddress leader = location.leader();
             C coordinator = coordinators.find(location.partition());
@@ -118,10 +117,11 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
                 .toList();
     }
 
-    private CompletableFuture<CoordinatorLocation> locate(String key) throws FailureException {
-        check(key);
-        CompletableFuture<Boolean> created =
-                partitions() == 0 ? topic.ensure() : CompletableFuture.completedFuture(true);
+    private CompletableFuture<CoordinatorLocation> locate(String key) {
+        CompletableFuture<Boolean> created = Futures.attempt(() -> {
+            check(key);
+            return partitions() == 0 ? topic.ensure() : CompletableFuture.completedFuture(true);
+        });
         return created.thenCompose(_ -> {
             if (partitions() == 0) {
                 return noCoordinator();

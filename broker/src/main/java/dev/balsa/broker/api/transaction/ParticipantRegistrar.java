@@ -6,7 +6,6 @@ import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.coordinator.transaction.TransactionReply;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;
@@ -85,14 +84,9 @@ public final class ParticipantRegistrar implements TransactionRegistrar {
     /** Serves a registration if this broker coordinates the transaction, and returns the transaction number. */
     public CompletableFuture<Long> registerLocally(
             TransactionIdentity transaction, List<RaftGroupId> participants, long timeoutNanos) {
-        try {
-            return router.submit(
-                            new TransactionRequest.Register(transaction, participants, false),
-                            clock.nanos() + timeoutNanos)
-                    .thenApply(reply -> ((TransactionReply.Registered) reply).transactionNumber());
-        } catch (FailureException e) {
-            return CompletableFuture.failedFuture(e);
-        }
+        var register = new TransactionRequest.Register(transaction, participants, false);
+        return router.submit(register, clock.nanos() + timeoutNanos)
+                .thenApply(reply -> ((TransactionReply.Registered) reply).transactionNumber());
     }
 
     /** The write is not appended whatever became of its registration, and the coordinator is no leader hint for it. */

@@ -13,7 +13,6 @@ import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.coordinator.transaction.TransactionalId;
 import dev.balsa.broker.coordinator.transaction.TransactionsState;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -41,7 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Transactions, served by the coordinator of their transactional id. Methods that name an id throw {@code
+ * Transactions, served by the coordinator of their transactional id. Methods that name an id fail with {@code
  * INVALID_TRANSACTIONAL_ID} for an invalid one.
  */
 public final class TransactionApi {
@@ -72,22 +71,24 @@ public final class TransactionApi {
     }
 
     /** Finds the id's coordinator. Any broker serves this request. */
-    public CompletableFuture<CoordinatorLocation> findCoordinator(RequestContext context, String transactionalId)
-            throws FailureException {
-        accessControl.of(context).require(AclOperation.DESCRIBE, Resource.transactionalId(transactionalId));
-        return router.find(transactionalId);
+    public CompletableFuture<CoordinatorLocation> findCoordinator(RequestContext context, String transactionalId) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.DESCRIBE, Resource.transactionalId(transactionalId));
+            return router.find(transactionalId);
+        });
     }
 
     /**
      * Aborts the id's open transaction, fences its earlier producers, and names the first transaction. Completes once
      * the markers of all earlier transactions are committed, or fails with {@code THROTTLED} if that takes over 5 s.
      */
-    public CompletableFuture<ProducerEpoch> init(RequestContext context, TransactionRequest.Init init)
-            throws FailureException {
-        accessControl.of(context).require(AclOperation.WRITE, Resource.transactionalId(init.transactionalId()));
-        int instanceIdBytes = init.instanceId().getBytes(StandardCharsets.UTF_8).length;
-        Failures.checkRange("the length of the instance id", instanceIdBytes, 0, MAX_INSTANCE_ID_BYTES);
-        return router.submit(init, deadlineNanos(context)).thenApply(TransactionApi::next);
+    public CompletableFuture<ProducerEpoch> init(RequestContext context, TransactionRequest.Init init) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.WRITE, Resource.transactionalId(init.transactionalId()));
+            int instanceIdBytes = init.instanceId().getBytes(StandardCharsets.UTF_8).length;
+            Failures.checkRange("the length of the instance id", instanceIdBytes, 0, MAX_INSTANCE_ID_BYTES);
+            return router.submit(init, deadlineNanos(context)).thenApply(TransactionApi::next);
+        });
     }
 
     /**
@@ -97,81 +98,85 @@ public final class TransactionApi {
      * @param partitions for an offset commit, the group's partition of the groups topic
      */
     public CompletableFuture<?> addPartitions(
-            RequestContext context, TransactionIdentity transaction, List<PartitionId> partitions)
-            throws FailureException {
-        Access access = accessControl.of(context);
-        access.require(AclOperation.WRITE, Resource.transactionalId(transaction.transactionalId()));
-        for (PartitionId partition : partitions) {
-            // The commit itself needs the right to the group.
-            if (!partition.topic().equals(GroupTopic.NAME)) {
-                access.require(AclOperation.WRITE, Resource.topic(partition.topic()));
+            RequestContext context, TransactionIdentity transaction, List<PartitionId> partitions) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.WRITE, Resource.transactionalId(transaction.transactionalId()));
+            for (PartitionId partition : partitions) {
+                // The commit itself needs the right to the group.
+                if (!partition.topic().equals(GroupTopic.NAME)) {
+                    access.require(AclOperation.WRITE, Resource.topic(partition.topic()));
+                }
             }
-        }
-        MetadataImage image = metadata.image();
-        List<RaftGroupId> participants = new ArrayList<>();
-        for (PartitionId partition : partitions) {
-            PartitionAssignment assignment = image.partition(partition.topic(), partition.partition());
-            if (assignment == null || partition.topic().equals(TransactionCoordinators.TOPIC)) {
-                throw Failure.of(ErrorReason.UNKNOWN_PARTITION, "there is no " + partition + "; refresh the metadata")
-                        .toException();
+            MetadataImage image = metadata.image();
+            List<RaftGroupId> participants = new ArrayList<>();
+            for (PartitionId partition : partitions) {
+                PartitionAssignment assignment = image.partition(partition.topic(), partition.partition());
+                if (assignment == null || partition.topic().equals(TransactionCoordinators.TOPIC)) {
+                    throw Failure.of(
+                                    ErrorReason.UNKNOWN_PARTITION,
+                                    "there is no " + partition + "; refresh the metadata")
+                            .toException();
+                }
+                participants.add(assignment.partition().group());
             }
-            participants.add(assignment.partition().group());
-        }
-        return router.submit(new TransactionRequest.Register(transaction, participants, true), deadlineNanos(context));
+            return router.submit(
+                    new TransactionRequest.Register(transaction, participants, true), deadlineNanos(context));
+        });
     }
 
     /** Commits or aborts, and names the next transaction. Completes before the markers are written. */
-    public CompletableFuture<ProducerEpoch> end(RequestContext context, TransactionRequest.End end)
-            throws FailureException {
-        accessControl.of(context).require(AclOperation.WRITE, Resource.transactionalId(end.transactionalId()));
-        return router.submit(end, deadlineNanos(context)).thenApply(TransactionApi::next);
+    public CompletableFuture<ProducerEpoch> end(RequestContext context, TransactionRequest.End end) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.WRITE, Resource.transactionalId(end.transactionalId()));
+            return router.submit(end, deadlineNanos(context)).thenApply(TransactionApi::next);
+        });
     }
 
     /** Aborts the id's open transaction as a timeout would, and returns whether there was one. */
-    public CompletableFuture<Boolean> abort(RequestContext context, String transactionalId) throws FailureException {
-        accessControl
-                .of(context)
-                .requireAndAudit("AbortTransaction", AclOperation.WRITE, Resource.transactionalId(transactionalId));
-        return router.submit(new TransactionRequest.Abort(transactionalId), deadlineNanos(context))
-                .thenApply(reply -> ((TransactionReply.Done) reply).hasChanged());
+    public CompletableFuture<Boolean> abort(RequestContext context, String transactionalId) {
+        return accessControl.serve(context, access -> {
+            access.requireAndAudit("AbortTransaction", AclOperation.WRITE, Resource.transactionalId(transactionalId));
+            return router.submit(new TransactionRequest.Abort(transactionalId), deadlineNanos(context))
+                    .thenApply(reply -> ((TransactionReply.Done) reply).hasChanged());
+        });
     }
 
     /**
      * Runs a whole transaction, unless an attempt with the same request id has committed. Concurrent attempts share one
      * transaction. A failed attempt aborts it, so that it does not hold up readers.
      */
-    public CompletableFuture<TransactionReply.Written> write(RequestContext context, TransactionWrite write)
-            throws FailureException {
-        Access access = accessControl.of(context);
-        access.require(AclOperation.WRITE, Resource.transactionalId(write.transactionalId()));
-        for (PartitionId partition : write.partitions()) {
-            access.require(AclOperation.WRITE, Resource.topic(partition.topic()));
-        }
-        write.validate();
-        String name = write.transactionalId();
-        var begin = new TransactionRequest.BeginWrite(name, write.id(), write.timeoutMs());
-        long deadlineNanos = deadlineNanos(context);
-        return router.route(
-                name,
-                coordinator -> router.submit(coordinator, begin, deadlineNanos)
-                        .thenComposeAsync(
-                                reply -> reply instanceof TransactionReply.Written written
-                                        ? CompletableFuture.completedFuture(written)
-                                        : new WriteAttempt(coordinator, write, next(reply), clock).run(),
-                                executor));
+    public CompletableFuture<TransactionReply.Written> write(RequestContext context, TransactionWrite write) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.WRITE, Resource.transactionalId(write.transactionalId()));
+            for (PartitionId partition : write.partitions()) {
+                access.require(AclOperation.WRITE, Resource.topic(partition.topic()));
+            }
+            write.validate();
+            String name = write.transactionalId();
+            var begin = new TransactionRequest.BeginWrite(name, write.id(), write.timeoutMs());
+            long deadlineNanos = deadlineNanos(context);
+            return router.route(
+                    name,
+                    coordinator -> router.submit(coordinator, begin, deadlineNanos)
+                            .thenComposeAsync(
+                                    reply -> reply instanceof TransactionReply.Written written
+                                            ? CompletableFuture.completedFuture(written)
+                                            : new WriteAttempt(coordinator, write, next(reply), clock).run(),
+                                    executor));
+        });
     }
 
     /** Reads an id linearizably. Fails with {@code UNKNOWN_TRANSACTIONAL_ID} if it does not exist. */
-    public CompletableFuture<TransactionDescription> describe(RequestContext context, String transactionalId)
-            throws FailureException {
-        Access access = accessControl.of(context);
-        access.require(AclOperation.DESCRIBE, Resource.transactionalId(transactionalId));
-        long deadlineNanos = deadlineNanos(context);
-        return router.route(transactionalId, coordinator -> coordinator.read(deadlineNanos))
-                .thenComposeAsync(
-                        state -> Futures.attempt(() -> CompletableFuture.completedFuture(TransactionDescriptions.full(
-                                state.existing(transactionalId), router.brokerId(), metadata.image(), access))),
-                        executor);
+    public CompletableFuture<TransactionDescription> describe(RequestContext context, String transactionalId) {
+        return accessControl.serve(context, access -> {
+            access.require(AclOperation.DESCRIBE, Resource.transactionalId(transactionalId));
+            long deadlineNanos = deadlineNanos(context);
+            return router.route(transactionalId, coordinator -> coordinator.read(deadlineNanos))
+                    .thenComposeAsync(
+                            state -> Futures.of(() -> TransactionDescriptions.full(
+                                    state.existing(transactionalId), router.brokerId(), metadata.image(), access)),
+                            executor);
+        });
     }
 
     /**
@@ -179,7 +184,7 @@ public final class TransactionApi {
      * lists only the ids that this broker coordinates. Either way, fails unless all coordinators concerned respond.
      */
     public CompletableFuture<ListTransactionsResponse> list(RequestContext context, ListTransactionsRequest request) {
-        return Futures.attempt(() -> list(accessControl.of(context), request));
+        return accessControl.serve(context, access -> list(access, request));
     }
 
     private CompletableFuture<ListTransactionsResponse> list(Access access, ListTransactionsRequest query) {

@@ -54,7 +54,7 @@ public final class TransactionRouter extends CoordinatorRouter<TransactionCoordi
     }
 
     /** Executes a request if this broker coordinates its id, and supplies a new producer id if it needs one. */
-    CompletableFuture<TransactionReply> submit(TransactionRequest request, long deadlineNanos) throws FailureException {
+    CompletableFuture<TransactionReply> submit(TransactionRequest request, long deadlineNanos) {
         return route(request.transactionalId(), coordinator -> submit(coordinator, request, deadlineNanos));
     }
 
