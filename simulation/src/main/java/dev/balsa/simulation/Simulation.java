@@ -23,6 +23,7 @@ import dev.balsa.simulation.workload.IdlePeriods;
 import dev.balsa.simulation.workload.Readers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Runs one seed: a safety phase with faults, then a liveness phase after healing. */
@@ -111,5 +112,17 @@ public final class Simulation {
                 context.rareStates().view(),
                 plan,
                 violation);
+    }
+
+    /** Runs a range of seeds, as {@link Seeds#run} does, and sums up their results. */
+    public static RunSummary runSeeds(
+            long from, int count, int threads, SimulationOptions options, Predicate<SeedResult> onResult)
+            throws InterruptedException {
+        RunSummary summary = new RunSummary();
+        Seeds.run(from, count, threads, seed -> run(seed, options), result -> {
+            summary.add(result);
+            return onResult.test(result);
+        });
+        return summary;
     }
 }

@@ -27,7 +27,7 @@ class SeedsTest {
 
     @BeforeAll
     static void run() throws InterruptedException {
-        summary = new SimulationRun(SimulationOptions.DEFAULT, 2).run(FROM, SEEDS, RESULTS::add);
+        summary = Simulation.runSeeds(FROM, SEEDS, 2, SimulationOptions.DEFAULT, RESULTS::add);
     }
 
     @Test

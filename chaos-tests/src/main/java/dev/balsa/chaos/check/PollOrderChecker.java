@@ -143,21 +143,7 @@ abstract class PollOrderChecker implements Checker {
             case HistoryEvent.Sought sought -> reader(sought.process()).changed(List.of(sought.partition()));
             case HistoryEvent.Gained gained -> reader(gained.process()).changed(gained.partitions());
             case HistoryEvent.Revoked revoked -> reader(revoked.process()).changed(revoked.partitions());
-            case HistoryEvent.Invoked _,
-                    HistoryEvent.Succeeded _,
-                    HistoryEvent.Rejected _,
-                    HistoryEvent.Unknown _,
-                    HistoryEvent.Fault _,
-                    HistoryEvent.Elected _,
-                    HistoryEvent.PhaseBegan _,
-                    HistoryEvent.Drained _,
-                    HistoryEvent.BrokerExited _,
-                    HistoryEvent.Joined _,
-                    HistoryEvent.Began _,
-                    HistoryEvent.HealthChecked _,
-                    HistoryEvent.KeysChecked _,
-                    HistoryEvent.TombstonesChecked _,
-                    HistoryEvent.Note _ -> {}
+            default -> {}
         }
     }
 }

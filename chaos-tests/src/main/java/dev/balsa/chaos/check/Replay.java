@@ -41,21 +41,7 @@ final class Replay {
                 Operation operation = operations.completed(line, info.process(), info.operation(), info.function());
                 observers.forEach(observer -> observer.onUnknown(line, operation));
             }
-            case HistoryEvent.Assigned _,
-                    HistoryEvent.Sought _,
-                    HistoryEvent.Gained _,
-                    HistoryEvent.Revoked _,
-                    HistoryEvent.Fault _,
-                    HistoryEvent.Elected _,
-                    HistoryEvent.PhaseBegan _,
-                    HistoryEvent.Drained _,
-                    HistoryEvent.BrokerExited _,
-                    HistoryEvent.Joined _,
-                    HistoryEvent.Began _,
-                    HistoryEvent.HealthChecked _,
-                    HistoryEvent.KeysChecked _,
-                    HistoryEvent.TombstonesChecked _,
-                    HistoryEvent.Note _ -> observers.forEach(observer -> observer.onEvent(line, line.event()));
+            default -> observers.forEach(observer -> observer.onEvent(line, line.event()));
         }
     }
 }

@@ -103,22 +103,7 @@ public final class Timeline implements Observer {
             case HistoryEvent.PhaseBegan(HistoryEvent.Phase phase) -> marks.add(new Mark.Phase(line.timeNs(), phase));
             case HistoryEvent.BrokerExited exited ->
                 marks.add(new Mark.Exit(line.timeNs(), exited.broker(), exited.exitCode(), exited.isExpected()));
-            case HistoryEvent.Invoked _,
-                    HistoryEvent.Succeeded _,
-                    HistoryEvent.Rejected _,
-                    HistoryEvent.Unknown _,
-                    HistoryEvent.Assigned _,
-                    HistoryEvent.Sought _,
-                    HistoryEvent.Gained _,
-                    HistoryEvent.Revoked _,
-                    HistoryEvent.Fault _,
-                    HistoryEvent.Drained _,
-                    HistoryEvent.Joined _,
-                    HistoryEvent.Began _,
-                    HistoryEvent.HealthChecked _,
-                    HistoryEvent.KeysChecked _,
-                    HistoryEvent.TombstonesChecked _,
-                    HistoryEvent.Note _ -> {}
+            default -> {}
         }
     }
 

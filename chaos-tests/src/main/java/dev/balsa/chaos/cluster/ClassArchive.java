@@ -2,6 +2,7 @@ package dev.balsa.chaos.cluster;
 
 import dev.balsa.chaos.Shell;
 import dev.balsa.cli.Balsa;
+import dev.balsa.cli.local.Directories;
 import dev.balsa.log.io.NioFileIo;
 import java.io.File;
 import java.io.IOException;
@@ -47,7 +48,7 @@ public final class ClassArchive {
         Path classes = directory.resolve("classes.txt");
         Path archive = directory.resolve("classes.jsa");
         try {
-            ProcessCluster.delete(directory);
+            Directories.delete(directory);
             Files.createDirectories(directory);
             java(
                     "-XX:DumpLoadedClassList=" + classes,

@@ -1,18 +1,19 @@
 package dev.balsa.chaos.cluster;
 
 import dev.balsa.broker.config.PortBlock;
+import dev.balsa.cli.local.BrokerProcess;
+import dev.balsa.cli.local.Directories;
+import dev.balsa.cli.local.JvmCommandLine;
+import dev.balsa.cli.local.LocalPorts;
 import dev.balsa.cli.local.LocalSecurity;
-import dev.balsa.cli.local.PidFile;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * A cluster started by {@code balsa up} from this JVM's class path, with its own directory and ports. Its processes are
@@ -33,26 +33,30 @@ public final class ProcessCluster implements AutoCloseable {
      */
     public static final String NO_LEADER_BALANCING = "auto.leader.rebalance.enable=false";
 
-    private static final int KAFKA_PORT_OFFSET = 300;
     private static final String DISTRIBUTION = "balsa.distribution";
     private static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable=";
 
     private final Path home;
     private volatile int brokers;
-    private final PortBlock ports;
+    private final LocalPorts ports;
     private final List<String> configs;
-    private final Thread shutdownHook;
+    private final ExitHook cleanUp;
     private volatile boolean isSecure;
     private volatile Supplier<List<String>> launcher = ProcessCluster::launcher;
     private volatile Duration commandTimeout = Duration.ofMinutes(2);
 
-    private ProcessCluster(Path home, int brokers, PortBlock ports, List<String> configs) {
+    private ProcessCluster(Path home, int brokers, PortBlock block, List<String> configs) {
         this.home = home;
         this.brokers = brokers;
-        this.ports = ports;
+        this.ports = new LocalPorts(block.first());
         this.configs = configs;
-        this.shutdownHook = Thread.ofPlatform().name("balsa-cluster").unstarted(this::killRunning);
-        Runtime.getRuntime().addShutdownHook(shutdownHook);
+        this.cleanUp = new ExitHook("balsa-cluster", () -> {
+            try (block) {
+                for (int id = 1; id <= this.brokers; id++) {
+                    broker(id).kill();
+                }
+            }
+        });
     }
 
     /**
@@ -69,7 +73,7 @@ public final class ProcessCluster implements AutoCloseable {
         if (Files.exists(cluster.directory().resolve("cluster.properties"))) {
             cluster.balsa("down", "--dir", cluster.directory().toString());
         }
-        delete(cluster.directory());
+        Directories.delete(cluster.directory());
         return cluster;
     }
 
@@ -134,14 +138,12 @@ public final class ProcessCluster implements AutoCloseable {
     }
 
     public String endpoint(int brokerId) {
-        return "127.0.0.1:" + (ports.first() + brokerId - 1);
+        return ports.endpoint(brokerId);
     }
 
     /** The addresses of the Kafka listeners, as a value for {@code bootstrap.servers}. */
     public String kafkaBootstrap() {
-        return IntStream.range(0, brokers)
-                .mapToObj(i -> "127.0.0.1:" + (ports.first() + KAFKA_PORT_OFFSET + i))
-                .collect(Collectors.joining(","));
+        return IntStream.rangeClosed(1, brokers).mapToObj(ports::kafkaEndpoint).collect(Collectors.joining(","));
     }
 
     public String bootstrap() {
@@ -154,18 +156,13 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** Starts a stopped broker as a child of this process, so that its exit code is available. */
     public Process start(int brokerId) throws IOException {
-        Path home = brokerDirectory(brokerId);
         List<String> command = new ArrayList<>(launcher.get());
-        command.addAll(List.of(
-                "server", "start", "--config", home.resolve("broker.properties").toString()));
-        Process process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(
-                        home.resolve("server.log").toFile()))
-                .start();
-        // Without a PID file, `balsa up` would start a second process.
-        PidFile.in(home).write(process.toHandle());
-        return process;
+        command.addAll(List.of("server", "start", "--config"));
+        return broker(brokerId).start(command, Map.of());
+    }
+
+    public BrokerProcess broker(int brokerId) {
+        return new BrokerProcess(brokerDirectory(brokerId));
     }
 
     /** Sends SIGKILL and waits for the process to exit. */
@@ -187,18 +184,16 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** Sends SIGSTOP. The process keeps its connections open. */
     public void pause(int brokerId) throws IOException {
-        signal("STOP", brokerId);
+        BrokerProcess.signal(process(brokerId), "STOP");
     }
 
     /** Sends SIGCONT. */
     public void resume(int brokerId) throws IOException {
-        signal("CONT", brokerId);
+        BrokerProcess.signal(process(brokerId), "CONT");
     }
 
     public ProcessHandle process(int brokerId) throws IOException {
-        return PidFile.in(brokerDirectory(brokerId))
-                .running()
-                .orElseThrow(() -> new IOException("broker " + brokerId + " is not running"));
+        return broker(brokerId).running().orElseThrow(() -> new IOException("broker " + brokerId + " is not running"));
     }
 
     /** Runs a {@code balsa} command against this cluster. */
@@ -267,62 +262,16 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** Returns the command line of a short-lived JVM, without a class path. */
     public static List<String> java() {
-        return List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "--enable-native-access=ALL-UNNAMED",
-                "--sun-misc-unsafe-memory-access=allow");
+        return JvmCommandLine.java("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
     }
 
     @Override
     public void close() throws IOException {
-        try {
-            Runtime.getRuntime().removeShutdownHook(shutdownHook);
-        } catch (IllegalStateException e) {
-            // The JVM is shutting down, so the hook cleans up.
-            return;
-        }
-        killRunning();
-        ports.close();
-    }
-
-    private void killRunning() {
-        for (int id = 1; id <= brokers; id++) {
-            try {
-                PidFile.in(brokerDirectory(id)).running().ifPresent(process -> {
-                    process.destroyForcibly();
-                    process.onExit().join();
-                });
-            } catch (IOException e) {
-                throw new UncheckedIOException(
-                        "Failed to read the PID file of broker " + id + "; it may still be running", e);
-            }
-        }
+        cleanUp.close();
     }
 
     /** Deletes the cluster's files. The brokers must have exited. */
     public void delete() throws IOException {
-        delete(home);
-    }
-
-    private void signal(String name, int brokerId) throws IOException {
-        Process kill = new ProcessBuilder(
-                        "kill", "-" + name, Long.toString(process(brokerId).pid()))
-                .inheritIO()
-                .start();
-        if (kill.onExit().join().exitValue() != 0) {
-            throw new IOException("cannot send " + name + " to broker " + brokerId);
-        }
-    }
-
-    static void delete(Path directory) throws IOException {
-        if (Files.exists(directory)) {
-            try (Stream<Path> files = Files.walk(directory)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
-        }
+        Directories.delete(home);
     }
 }

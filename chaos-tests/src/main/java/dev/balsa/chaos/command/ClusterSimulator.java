@@ -9,7 +9,6 @@ import dev.balsa.chaos.simulated.SimulatedOptions;
 import dev.balsa.chaos.simulated.SimulatedResult;
 import dev.balsa.chaos.simulated.SimulatedRun;
 import dev.balsa.chaos.simulated.SimulatedSeeds;
-import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
@@ -27,68 +26,40 @@ final class ClusterSimulator {
     private static final int MAX_MINIMISING_RUNS = 60;
     private static final int TAIL_LINES = 40;
 
-    /**
-     * Parameters of a simulation run.
-     *
-     * @param from first seed
-     * @param seeds number of seeds
-     * @param nodes brokers of each cluster, 0 to let the seed decide
-     * @param threads seeds to run in parallel
-     * @param operatorFaults whether to add operator faults and crashes during bootstrap
-     * @param load the workload; null if the user named none
-     * @param membership whether to change brokers, controllers and placement
-     * @param isReplay whether a single seed is replayed
-     * @param onlyFaults ids of the faults to keep in a replay; null for all
-     * @param history output file for the history of a replay; null for none
-     * @param verbose every event of a replay, otherwise a line for every seed
-     */
-    record Request(
-            long from,
-            int seeds,
-            int nodes,
-            int threads,
-            boolean operatorFaults,
-            @Nullable LoadKind load,
-            boolean membership,
-            boolean isReplay,
-            @Nullable SortedSet<Integer> onlyFaults,
-            @Nullable Path history,
-            boolean verbose) {}
+    private final SimulatedOptions options;
+    private final boolean verbose;
+    private final Terminal terminal;
 
-    /** Returns the exit code. */
-    int run(Request request, Terminal terminal) throws InterruptedException {
-        // Thousands of simulated brokers would log expected restarts, lost leaders and disk failures. Override the
-        // command's log level before the first logger is created.
+    /** @param verbose prints every event of a replay, otherwise a line for every seed */
+    ClusterSimulator(SimulatedOptions options, boolean verbose, Terminal terminal) {
+        this.options = options;
+        this.verbose = verbose;
+        this.terminal = terminal;
+    }
+
+    /**
+     * Thousands of simulated brokers would log expected restarts, lost leaders and disk failures. Overrides the
+     * command's log level, so it must be called before the first logger is created.
+     */
+    static void silenceBrokers() {
         System.setProperty(LOG_LEVEL, Objects.requireNonNullElse(System.getenv(LOG_LEVEL), "off"));
         BrokerLogging.install();
         BrokerLogging.disableAuditLog();
-        SimulatedOptions options = options(request).withBrokers(request.nodes());
-        return request.isReplay() ? replay(request, options, terminal) : runSeeds(request, options, terminal);
     }
 
-    private static SimulatedOptions options(Request request) {
-        if (request.load() == null && !request.operatorFaults() && !request.membership()) {
-            return SimulatedOptions.SWARM;
-        }
-        return (request.operatorFaults() ? SimulatedOptions.OPERATOR_FAULTS : SimulatedOptions.DEFAULT)
-                .withMembership(request.membership())
-                .withLoad(Objects.requireNonNullElse(request.load(), LoadKind.RAW));
-    }
-
-    private static int runSeeds(Request request, SimulatedOptions options, Terminal terminal)
-            throws InterruptedException {
+    /** Returns the exit code. */
+    int runSeeds(long from, int seeds, int threads) throws InterruptedException {
         long startedNanos = System.nanoTime();
         AtomicInteger completed = new AtomicInteger();
-        SimulatedSeeds.Summary summary =
-                SimulatedSeeds.run(request.from(), request.seeds(), request.threads(), options, result -> {
-                    if (request.verbose() || !result.passed()) {
-                        terminal.progress(result.toString());
-                    }
-                    int count = completed.incrementAndGet();
-                    if (count % 25 == 0) {
-                        terminal.progress(count + " of " + request.seeds() + " seeds");
-                    }
-                });
+        SimulatedSeeds.Summary summary = SimulatedSeeds.run(from, seeds, threads, options, result -> {
+            if (verbose || !result.passed()) {
+                terminal.progress(result.toString());
+            }
+            int count = completed.incrementAndGet();
+            if (count % 25 == 0) {
+                terminal.progress(count + " of " + seeds + " seeds");
+            }
+        });
         double seconds = (System.nanoTime() - startedNanos) / 1e9;
         terminal.line(String.format(
                 Locale.ROOT,
@@ -103,7 +74,7 @@ final class ClusterSimulator {
         if (summary.transactions().total() > 0) {
             terminal.line(summary.transactions().toString());
         }
-        if (request.operatorFaults() || options.swarm()) {
+        if (options.operatorFaults() > 0 || options.swarm()) {
             terminal.line(summary.reportedLosses()
                     + " acknowledged records were lost in rollbacks without a witness and reported by cluster health");
         }
@@ -111,20 +82,26 @@ final class ClusterSimulator {
         if (failing == null) {
             return ExitCode.OK;
         }
-        explain(failing, options, terminal);
+        explain(failing);
         return ExitCode.FAILED;
     }
 
-    private static int replay(Request request, SimulatedOptions options, Terminal terminal) {
-        SimulatedOptions replayOptions = request.verbose() ? options.withLines(terminal::line) : options;
-        if (request.onlyFaults() != null) {
-            Plan full = SimulatedRun.plan(request.from(), replayOptions);
+    /**
+     * Returns the exit code.
+     *
+     * @param onlyFaults ids of the faults to keep; null for all
+     * @param file receives the history; null for none
+     */
+    int replay(long seed, @Nullable SortedSet<Integer> onlyFaults, @Nullable Path file) {
+        SimulatedOptions replayOptions = verbose ? options.withLines(terminal::line) : options;
+        if (onlyFaults != null) {
+            Plan full = SimulatedRun.plan(seed, replayOptions);
             replayOptions = replayOptions.withPlan(full.with(full.faults().stream()
-                    .filter(fault -> request.onlyFaults().contains(fault.id()))
+                    .filter(fault -> onlyFaults.contains(fault.id()))
                     .toList()));
         }
-        SimulatedResult result = SimulatedRun.run(request.from(), replayOptions);
-        Path file = request.history();
+        SimulatedResult result = SimulatedRun.run(seed, replayOptions);
+
         if (file != null) {
             write(file, result);
             terminal.line("balsa chaos report " + file);
@@ -133,8 +110,8 @@ final class ClusterSimulator {
         if (result.passed()) {
             return ExitCode.OK;
         }
-        if (request.onlyFaults() == null) {
-            explain(result, options, terminal);
+        if (onlyFaults == null) {
+            explain(result);
         }
         return ExitCode.FAILED;
     }
@@ -151,7 +128,7 @@ final class ClusterSimulator {
     }
 
     /** Minimises the failing plan and prints it with the command that reproduces the failure. */
-    private static void explain(SimulatedResult failing, SimulatedOptions options, Terminal terminal) {
+    private void explain(SimulatedResult failing) {
         Plan full = SimulatedRun.plan(failing.seed(), options);
         Plan smallest = PlanMinimizer.minimise(full, MAX_MINIMISING_RUNS, plan -> {
                     // A plan without faults does not pass either, but it shows nothing.

@@ -3,16 +3,22 @@ package dev.balsa.chaos.command;
 import dev.balsa.chaos.remote.FaultApi;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import java.util.List;
+import java.util.stream.Collectors;
 
 /** Maps fault injection errors to command failures. */
 final class FaultFailures {
     private FaultFailures() {}
 
-    static CommandFailure failure(FaultApi.FaultApiException exception) {
+    /** @param failures at least one */
+    static CommandFailure failure(List<FaultApi.FaultApiException> failures) {
+        boolean isOff = failures.stream().allMatch(FaultApi.FaultApiException::isOff);
         return new CommandFailure(
-                exception.isOff() ? ExitCode.CONFLICT : ExitCode.UNAVAILABLE,
-                String.valueOf(exception.getMessage()),
-                exception.isOff() ? "balsa up --config fault.injection.enable=true" : "balsa cluster status");
+                isOff ? ExitCode.CONFLICT : ExitCode.UNAVAILABLE,
+                failures.stream()
+                        .map(failure -> String.valueOf(failure.getMessage()))
+                        .collect(Collectors.joining("; ")),
+                isOff ? "balsa up --config fault.injection.enable=true" : "balsa cluster status");
     }
 
     static void checkBroker(FaultApi api, int broker) {

@@ -46,12 +46,13 @@ final class FaultHealCommand implements Callable<Integer> {
             if (only != null) {
                 FaultFailures.checkBroker(api, only);
             }
-            for (int id : only != null ? List.of(only) : api.brokers()) {
-                terminal.line("broker " + id + ": healed " + api.heal(id, ids));
+            List<FaultApi.FaultApiException> failures = FaultApi.onEach(
+                    only != null ? List.of(only) : api.brokers(),
+                    id -> terminal.line("broker " + id + ": healed " + api.heal(id, ids)));
+            if (!failures.isEmpty()) {
+                throw FaultFailures.failure(failures);
             }
             return ExitCode.OK;
-        } catch (FaultApi.FaultApiException e) {
-            throw FaultFailures.failure(e);
         }
     }
 }

@@ -9,6 +9,7 @@ import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.proto.fault.v1alpha1.ActiveFault;
 import dev.balsa.proto.fault.v1alpha1.Fault;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -58,7 +59,7 @@ final class FaultInjectCommand implements Callable<Integer> {
                     + active.getLeftMs() + " ms");
             return ExitCode.OK;
         } catch (FaultApi.FaultApiException e) {
-            throw FaultFailures.failure(e);
+            throw FaultFailures.failure(List.of(e));
         }
     }
 }

@@ -8,6 +8,7 @@ import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.proto.fault.v1alpha1.ActiveFault;
 import java.io.IOException;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -27,24 +28,17 @@ final class FaultListCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Table table = new Table("BROKER", "ID", "FAULT", "LEFT MS", "STRIKES");
-        FaultApi.FaultApiException lastError = null;
-        int responses = 0;
         try (BalsaAdmin admin = new BalsaAdmin(connection.options());
                 FaultApi api = FaultApi.of(admin, connection.options())) {
-            for (int broker : api.brokers()) {
-                try {
-                    for (ActiveFault active : api.list(broker).getFaultsList()) {
-                        table.row(broker, active.getId(), text(active), active.getLeftMs(), active.getStrikes());
-                    }
-                    responses++;
-                } catch (FaultApi.FaultApiException e) {
-                    terminal.progress(String.valueOf(e.getMessage()));
-                    lastError = e;
+            List<FaultApi.FaultApiException> failures = FaultApi.onEach(api.brokers(), broker -> {
+                for (ActiveFault active : api.list(broker).getFaultsList()) {
+                    table.row(broker, active.getId(), text(active), active.getLeftMs(), active.getStrikes());
                 }
+            });
+            if (!failures.isEmpty() && failures.size() == api.brokers().size()) {
+                throw FaultFailures.failure(failures);
             }
-        }
-        if (responses == 0 && lastError != null) {
-            throw FaultFailures.failure(lastError);
+            failures.forEach(failure -> terminal.progress(String.valueOf(failure.getMessage())));
         }
         table.lines().forEach(terminal::line);
         return ExitCode.OK;

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.command;
 
+import dev.balsa.chaos.simulated.SimulatedOptions;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
@@ -8,7 +9,6 @@ import dev.balsa.simulation.RunSummary;
 import dev.balsa.simulation.SeedResult;
 import dev.balsa.simulation.Simulation;
 import dev.balsa.simulation.SimulationOptions;
-import dev.balsa.simulation.SimulationRun;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -179,9 +179,9 @@ final class SimulateCommand implements Callable<Integer> {
     }
 
     private int runMany(SimulationOptions options) throws InterruptedException {
-        int parallelism = threads == 0 ? Runtime.getRuntime().availableProcessors() : threads;
+
         Progress progress = new Progress(terminal, seeds, verbose, System::nanoTime);
-        RunSummary summary = new SimulationRun(options, parallelism).run(from, seeds, progress::onSeedDone);
+        RunSummary summary = Simulation.runSeeds(from, seeds, parallelism(), options, progress::onSeedDone);
         SimulationReport report = new SimulationReport(terminal);
         report.summary(summary, progress.elapsedSeconds(), cpuSeconds());
         List<SeedResult> failures = summary.failures();
@@ -192,20 +192,24 @@ final class SimulateCommand implements Callable<Integer> {
     }
 
     private int simulateClusters() throws InterruptedException {
-        Long replaySeed = replayed;
-        ClusterSimulator.Request request = new ClusterSimulator.Request(
-                replaySeed == null ? from : replaySeed,
-                replaySeed == null ? seeds : 1,
-                nodes,
-                threads == 0 ? Runtime.getRuntime().availableProcessors() : threads,
-                operatorFaults,
-                load == null ? null : LoadKind.ofText(load).orElseThrow(),
-                membership,
-                replaySeed != null,
-                faults == null ? null : ids(faults),
-                history,
-                verbose);
-        return new ClusterSimulator().run(request, terminal);
+        ClusterSimulator.silenceBrokers();
+        ClusterSimulator simulator = new ClusterSimulator(clusterOptions().withBrokers(nodes), verbose, terminal);
+        return replayed == null
+                ? simulator.runSeeds(from, seeds, parallelism())
+                : simulator.replay(replayed, faults == null ? null : ids(faults), history);
+    }
+
+    private SimulatedOptions clusterOptions() {
+        if (load == null && !operatorFaults && !membership) {
+            return SimulatedOptions.SWARM;
+        }
+        return (operatorFaults ? SimulatedOptions.OPERATOR_FAULTS : SimulatedOptions.DEFAULT)
+                .withMembership(membership)
+                .withLoad(load == null ? LoadKind.RAW : LoadKind.ofText(load).orElseThrow());
+    }
+
+    private int parallelism() {
+        return threads == 0 ? Runtime.getRuntime().availableProcessors() : threads;
     }
 
     private static double cpuSeconds() {

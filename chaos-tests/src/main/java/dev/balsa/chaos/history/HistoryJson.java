@@ -51,22 +51,6 @@ final class HistoryJson {
     private static final Map<Class<?>, String> EVENT_NAMES =
             EVENTS.entrySet().stream().collect(Collectors.toUnmodifiableMap(Map.Entry::getValue, Map.Entry::getKey));
 
-    /** By the value of {@code f}. */
-    private static final Map<String, Signature> OPERATIONS = Map.ofEntries(
-            Map.entry("send", new Signature(Request.Send.class, Response.Sent.class)),
-            Map.entry("poll", new Signature(Request.Poll.class, Response.Polled.class)),
-            Map.entry("commit", new Signature(Request.Commit.class, Response.Done.class)),
-            Map.entry("committed", new Signature(Request.Committed.class, Response.Offsets.class)),
-            Map.entry("owners", new Signature(Request.Owners.class, Response.Owned.class)),
-            Map.entry("end", new Signature(Request.End.class, Response.EndOffset.class)),
-            Map.entry("write", new Signature(Request.Write.class, Response.Done.class)),
-            Map.entry("read", new Signature(Request.Read.class, Response.Value.class)),
-            Map.entry("admin", new Signature(Request.Admin.class, Response.Done.class)),
-            Map.entry("stable", new Signature(Request.Stable.class, Response.EndOffset.class)),
-            Map.entry("init", new Signature(Request.InitTransactions.class, Response.Done.class)),
-            Map.entry("send-offsets", new Signature(Request.SendOffsets.class, Response.Done.class)),
-            Map.entry("end-txn", new Signature(Request.EndTransaction.class, Response.Done.class)));
-
     private static final Gson GSON = new GsonBuilder()
             .setStrictness(Strictness.STRICT)
             .serializeNulls()
@@ -76,8 +60,6 @@ final class HistoryJson {
             .registerTypeAdapter(
                     long[].class, (JsonDeserializer<long[]>) (json, _, _) -> fromArray(json.getAsJsonArray()))
             .create();
-
-    private record Signature(Class<? extends Request> request, Class<? extends Response> response) {}
 
     private record Envelope(long t, String type) {}
 
@@ -200,7 +182,7 @@ final class HistoryJson {
         return switch (type) {
             case "invoke", "ok" -> {
                 Call call = GSON.fromJson(json, Call.class);
-                Signature signature = lookUp(OPERATIONS, "operation", call.f());
+                Signature signature = lookUp(Signature.BY_FUNCTION, "operation", call.f());
                 yield type.equals("invoke")
                         ? new HistoryEvent.Invoked(
                                 call.p(), call.op(), validated(GSON.fromJson(json, signature.request())))

@@ -6,14 +6,20 @@ public interface HistoryRecorder {
     long invoked(int process, Request request);
 
     /** Records a success; call after the response arrives. Each operation completes exactly once. */
-    void succeeded(int process, long operation, Request request, Response response);
+    default void succeeded(int process, long operation, Request request, Response response) {
+        event(new HistoryEvent.Succeeded(process, operation, request.function(), response));
+    }
 
     /** Records a definite failure: the operation did not and will never take effect. */
-    void rejected(int process, long operation, Request request, String error);
+    default void rejected(int process, long operation, Request request, String error) {
+        event(new HistoryEvent.Rejected(process, operation, request.function(), error));
+    }
 
     /** Records a failure after which the operation may have taken effect, or still may. */
-    void unknown(int process, long operation, Request request, String error);
+    default void unknown(int process, long operation, Request request, String error) {
+        event(new HistoryEvent.Unknown(process, operation, request.function(), error));
+    }
 
-    /** Records an event that is not part of an operation. */
+    /** Records any event but an invocation. */
     void event(HistoryEvent event);
 }

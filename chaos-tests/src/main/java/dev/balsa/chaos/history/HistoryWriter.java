@@ -78,42 +78,11 @@ public final class HistoryWriter implements HistoryRecorder, AutoCloseable {
     }
 
     @Override
-    public void succeeded(int process, long operation, Request request, Response response) {
-        append(new HistoryEvent.Succeeded(process, operation, request.function(), response), 1 + weight(response));
-    }
-
-    @Override
-    public void rejected(int process, long operation, Request request, String error) {
-        append(new HistoryEvent.Rejected(process, operation, request.function(), error), 1);
-    }
-
-    @Override
-    public void unknown(int process, long operation, Request request, String error) {
-        append(new HistoryEvent.Unknown(process, operation, request.function(), error), 1);
-    }
-
-    @Override
     public void event(HistoryEvent event) {
-        switch (event) {
-            case HistoryEvent.Invoked _, HistoryEvent.Succeeded _, HistoryEvent.Rejected _, HistoryEvent.Unknown _ ->
-                throw new IllegalArgumentException(
-                        "use the invocation and completion methods for operations: " + event);
-            case HistoryEvent.Assigned _,
-                    HistoryEvent.Sought _,
-                    HistoryEvent.Gained _,
-                    HistoryEvent.Revoked _,
-                    HistoryEvent.Fault _,
-                    HistoryEvent.Elected _,
-                    HistoryEvent.PhaseBegan _,
-                    HistoryEvent.Drained _,
-                    HistoryEvent.BrokerExited _,
-                    HistoryEvent.Joined _,
-                    HistoryEvent.Began _,
-                    HistoryEvent.HealthChecked _,
-                    HistoryEvent.KeysChecked _,
-                    HistoryEvent.TombstonesChecked _,
-                    HistoryEvent.Note _ -> append(event, 1);
+        if (event instanceof HistoryEvent.Invoked) {
+            throw new IllegalArgumentException("use invoked(), which numbers the operation: " + event);
         }
+        append(event, 1 + (event instanceof HistoryEvent.Succeeded ok ? weight(ok.response()) : 0));
     }
 
     private static int weight(Request request) {

@@ -3,6 +3,7 @@ package dev.balsa.chaos.history;
 import com.google.gson.annotations.SerializedName;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +14,9 @@ public sealed interface Request {
     long NO_TRANSACTION = -1;
 
     /** Returns the operation's name in the history format. */
-    String function();
+    default String function() {
+        return Objects.requireNonNull(Signature.FUNCTIONS.get(getClass()));
+    }
 
     /**
      * Sends records to one partition, in order.
@@ -32,11 +35,6 @@ public sealed interface Request {
         public Send(String partition, AckLevel acks, boolean idempotent, long[] values) {
             this(partition, acks, idempotent, values, NO_TRANSACTION);
         }
-
-        @Override
-        public String function() {
-            return "send";
-        }
     }
 
     /**
@@ -52,11 +50,6 @@ public sealed interface Request {
         public Poll(@Nullable String group) {
             this(group, false, NO_TRANSACTION);
         }
-
-        @Override
-        public String function() {
-            return "poll";
-        }
     }
 
     /**
@@ -70,12 +63,7 @@ public sealed interface Request {
             @IfAbsent("''") String member,
             Map<String, Long> offsets,
             @SerializedName("reset") @IfAbsent("false") boolean isReset)
-            implements Request {
-        @Override
-        public String function() {
-            return "commit";
-        }
-    }
+            implements Request {}
 
     /**
      * Fetches a group's committed offsets.
@@ -86,84 +74,34 @@ public sealed interface Request {
         public Committed(String group) {
             this(group, false);
         }
-
-        @Override
-        public String function() {
-            return "committed";
-        }
     }
 
     /** Fetches a group's assignment from its coordinator. */
-    record Owners(String group) implements Request {
-        @Override
-        public String function() {
-            return "owners";
-        }
-    }
+    record Owners(String group) implements Request {}
 
     /** Fetches the offset after the last committed record. Linearizable. */
-    record End(@SerializedName("k") String partition) implements Request {
-        @Override
-        public String function() {
-            return "end";
-        }
-    }
+    record End(@SerializedName("k") String partition) implements Request {}
 
     /** Fetches the last stable offset. Linearizable. */
-    record Stable(@SerializedName("k") String partition) implements Request {
-        @Override
-        public String function() {
-            return "stable";
-        }
-    }
+    record Stable(@SerializedName("k") String partition) implements Request {}
 
     /** Takes over a transactional id, which fences its previous producers. */
-    record InitTransactions(@SerializedName("id") String transactionalId) implements Request {
-        @Override
-        public String function() {
-            return "init";
-        }
-    }
+    record InitTransactions(@SerializedName("id") String transactionalId) implements Request {}
 
     /** Adds an offset commit to a transaction. */
     record SendOffsets(@SerializedName("txn") long transaction, String group, Map<String, Long> offsets)
-            implements Request {
-        @Override
-        public String function() {
-            return "send-offsets";
-        }
-    }
+            implements Request {}
 
     /** Commits or aborts a transaction. Succeeds only if the transaction has the requested outcome. */
-    record EndTransaction(@SerializedName("txn") long transaction, boolean commit) implements Request {
-        @Override
-        public String function() {
-            return "end-txn";
-        }
-    }
+    record EndTransaction(@SerializedName("txn") long transaction, boolean commit) implements Request {}
 
     /** Sets a register, such as a topic option. Values are unique per register. */
-    record Write(String register, @SerializedName("v") long value) implements Request {
-        @Override
-        public String function() {
-            return "write";
-        }
-    }
+    record Write(String register, @SerializedName("v") long value) implements Request {}
 
-    record Read(String register) implements Request {
-        @Override
-        public String function() {
-            return "read";
-        }
-    }
+    record Read(String register) implements Request {}
 
     /** Any other call that changes the cluster. Only its effects on other operations are checked. */
-    record Admin(@IfAbsent("''") String what) implements Request {
-        @Override
-        public String function() {
-            return "admin";
-        }
-    }
+    record Admin(@IfAbsent("''") String what) implements Request {}
 
     /** One member's partitions, as reported by the coordinator. */
     record Ownership(String member, List<String> partitions) {}

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.junit;
 
+import dev.balsa.chaos.cluster.ClusterHealth;
 import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.chaos.remote.FaultApi;
 import dev.balsa.client.BalsaException;
@@ -15,8 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -32,15 +31,13 @@ public final class TestCluster implements AutoCloseable {
     private static final String ADMIN_TIMEOUT_MS = "2000";
 
     private final ProcessCluster processes;
-    private final Thread shutdownHook;
+
     private final Set<Integer> down = new TreeSet<>();
     private final Set<Integer> paused = new TreeSet<>();
     private boolean isAnyInjected;
 
     private TestCluster(ProcessCluster processes) {
         this.processes = processes;
-        this.shutdownHook = Thread.ofPlatform().name("balsa-test-cluster").unstarted(this::onJvmShutdown);
-        Runtime.getRuntime().addShutdownHook(shutdownHook);
     }
 
     static TestCluster start(String name, int brokers, List<String> configs) throws IOException {
@@ -80,7 +77,7 @@ public final class TestCluster implements AutoCloseable {
 
     /** Returns the path of a broker's server log. */
     public Path log(int broker) {
-        return processes.brokerDirectory(broker).resolve("server.log");
+        return processes.broker(broker).log();
     }
 
     /**
@@ -144,8 +141,6 @@ public final class TestCluster implements AutoCloseable {
                 down.add(broker);
             }
             return id;
-        } catch (FaultApi.FaultApiException e) {
-            throw new IOException(e.getMessage(), e);
         }
     }
 
@@ -153,8 +148,6 @@ public final class TestCluster implements AutoCloseable {
     public void heal(int broker) throws IOException {
         try (FaultApi api = faults()) {
             var _ = api.heal(broker, List.of());
-        } catch (FaultApi.FaultApiException e) {
-            throw new IOException(e.getMessage(), e);
         }
     }
 
@@ -164,33 +157,13 @@ public final class TestCluster implements AutoCloseable {
      * @throws IOException on a timeout, with the last observed state
      */
     public void awaitHealthy(Duration timeout) throws IOException {
-        awaitHealthy(timeout, false);
+        awaitHealthy(timeout, () -> {});
     }
 
-    /** @param restartsExited whether to restart brokers that exited because of an injected fault */
-    private void awaitHealthy(Duration timeout, boolean restartsExited) throws IOException {
-        long deadlineNanos = System.nanoTime() + timeout.toNanos();
-        String last = "no response";
+    private void awaitHealthy(Duration timeout, ClusterHealth.Upkeep upkeep) throws IOException {
         try (BalsaAdmin admin = admin()) {
-            while (System.nanoTime() - deadlineNanos < 0) {
-                for (int broker : restartsExited ? brokers() : List.<Integer>of()) {
-                    if (!isRunning(broker)) {
-                        start(broker);
-                    }
-                }
-                try {
-                    var now = admin.describeCluster();
-                    if (now.brokers().size() == processes.brokers() && now.isHealthy()) {
-                        return;
-                    }
-                    last = now.toString();
-                } catch (BalsaException e) {
-                    last = String.valueOf(e.getMessage());
-                }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
-            }
+            ClusterHealth.await(admin, timeout, ClusterHealth.isComplete(processes.brokers()), upkeep);
         }
-        throw new IOException("The cluster did not become healthy within " + timeout + ": " + last);
     }
 
     /** Uses the known endpoints, so it works even if the cluster serves no other requests. */
@@ -217,56 +190,42 @@ public final class TestCluster implements AutoCloseable {
         }
         for (int broker : Set.copyOf(down)) {
             // A broker with an injected kill fault may not have exited yet.
-            if (isRunning(broker)) {
-                processes.kill(broker);
-            }
+            processes.broker(broker).kill();
             start(broker);
         }
         if (isAnyInjected) {
-            for (int broker : brokers()) {
-                healIfReachable(broker);
-            }
+            healReachable();
         }
-        awaitHealthy(HEAL_TIMEOUT, isAnyInjected);
+        awaitHealthy(HEAL_TIMEOUT, isAnyInjected ? this::restartExited : () -> {});
         isAnyInjected = false;
     }
 
-    private boolean isRunning(int broker) {
-        try {
-            return processes.process(broker).isAlive();
-        } catch (IOException e) {
-            return false;
-        }
-    }
-
     /** A broker that has just started has no faults, and may not be listening yet. */
-    private void healIfReachable(int broker) throws IOException {
+    private void healReachable() throws IOException {
         try (FaultApi api = faults()) {
-            var _ = api.heal(broker, List.of());
-        } catch (FaultApi.FaultApiException e) {
-            if (!e.reason().equals("UNAVAILABLE")) {
-                throw new IOException(e.getMessage(), e);
+            List<FaultApi.FaultApiException> failures = FaultApi.onEach(brokers(), broker -> {
+                var _ = api.heal(broker, List.of());
+            });
+            for (FaultApi.FaultApiException failure : failures) {
+                if (!failure.reason().equals("UNAVAILABLE")) {
+                    throw failure;
+                }
             }
         }
     }
 
-    private void onJvmShutdown() {
-        try {
-            processes.close();
-        } catch (IOException e) {
-            System.err.println("Failed to stop the brokers; they may still be running: " + e.getMessage());
+    /** Restarts the brokers that exited because of an injected fault. */
+    private void restartExited() throws IOException {
+        for (int broker : brokers()) {
+            if (processes.broker(broker).running().isEmpty()) {
+                start(broker);
+            }
         }
     }
 
     /** Kills all brokers and deletes their files. */
     @Override
     public void close() throws IOException {
-        try {
-            Runtime.getRuntime().removeShutdownHook(shutdownHook);
-        } catch (IllegalStateException e) {
-            // The JVM is shutting down, so the hook cleans up.
-            return;
-        }
         processes.close();
         processes.delete();
     }

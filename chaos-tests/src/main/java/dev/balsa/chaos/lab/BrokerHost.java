@@ -1,20 +1,20 @@
 package dev.balsa.chaos.lab;
 
-import dev.balsa.chaos.Shell;
 import dev.balsa.chaos.disk.BrokerDisk;
 import dev.balsa.chaos.disk.FaultPage;
+import dev.balsa.cli.local.BrokerProcess;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +59,7 @@ public final class BrokerHost implements AutoCloseable {
     };
 
     private final int id;
-    private final Path home;
+    private final BrokerProcess launched;
     private final BrokerDisk disk;
     private final @Nullable FaultPage faults;
     private final @Nullable ControlGroup limits;
@@ -120,7 +120,7 @@ public final class BrokerHost implements AutoCloseable {
             Map<String, String> environment,
             ExitListener exits) {
         this.id = id;
-        this.home = home;
+        this.launched = new BrokerProcess(home);
         this.disk = disk;
         this.faults = faults;
         this.limits = limits;
@@ -157,7 +157,7 @@ public final class BrokerHost implements AutoCloseable {
     }
 
     public Path log() {
-        return home.resolve("server.log");
+        return launched.log();
     }
 
     /** Deletes all files on the disk. */
@@ -226,23 +226,16 @@ public final class BrokerHost implements AutoCloseable {
         List<String> command = new ArrayList<>(limits == null ? List.of() : limits.launcher());
         command.addAll(launcher);
         command.addAll(settings.java());
-        command.addAll(List.of(MAIN, config().toString()));
-        ProcessBuilder builder = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()));
-        builder.environment().putAll(environment);
+        command.add(MAIN);
         logBytesAtStart = log().toFile().length();
-        Run started = new Run(builder.start());
-        started.process.getOutputStream().close();
-        run = started;
+        run = new Run(launched.start(command, environment));
     }
 
     /** Sends SIGKILL and waits for the exit. */
     public synchronized void kill() {
         Run current = run;
         if (current != null) {
-            current.isExitExpected = true;
-            current.isRestartRequested = false;
+            expectExit();
             current.process.destroyForcibly();
             current.awaitExit();
             run = null;
@@ -250,23 +243,19 @@ public final class BrokerHost implements AutoCloseable {
     }
 
     /** Sends SIGTERM, then SIGKILL after a timeout. */
-    public synchronized void stop() throws IOException, InterruptedException {
+    public synchronized void stop() throws IOException {
         Run current = run;
         if (current == null) {
             return;
         }
-        current.isExitExpected = true;
-        current.isRestartRequested = false;
-        if (current.isPaused) {
-            signal(current, "CONT");
-        }
-        current.process.destroy();
-        if (!current.process.waitFor(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-            kill();
-            throw new IOException("broker " + id + " did not stop within " + STOP_TIMEOUT_SECONDS + " s; see " + log());
-        }
+        expectExit();
+        resume();
+        boolean wasKilled = launched.stop(current.process.toHandle(), Duration.ofSeconds(STOP_TIMEOUT_SECONDS));
         current.awaitExit();
         run = null;
+        if (wasKilled) {
+            throw new IOException("broker " + id + " did not stop within " + STOP_TIMEOUT_SECONDS + " s; see " + log());
+        }
     }
 
     /** Sends SIGSTOP. */
@@ -274,7 +263,7 @@ public final class BrokerHost implements AutoCloseable {
         Run current = run;
         if (current != null && current.process.isAlive()) {
             disruptions.incrementAndGet();
-            signal(current, "STOP");
+            BrokerProcess.signal(current.process.toHandle(), "STOP");
             current.isPaused = true;
         }
     }
@@ -285,7 +274,7 @@ public final class BrokerHost implements AutoCloseable {
         if (current != null && current.isPaused) {
             current.isPaused = false;
             if (current.process.isAlive()) {
-                signal(current, "CONT");
+                BrokerProcess.signal(current.process.toHandle(), "CONT");
             }
         }
     }
@@ -335,18 +324,9 @@ public final class BrokerHost implements AutoCloseable {
         return current != null && current.process.isAlive() ? current.process.pid() : null;
     }
 
-    private static void signal(Run run, String name) throws IOException {
-        // The shell built-in, because minimal systems have no kill program.
-        Shell.run("sh", "-c", "kill -" + name + " " + run.process.pid());
-    }
-
-    private Path config() {
-        return home.resolve("broker.properties");
-    }
-
     void writeConfig(List<String> lines, boolean isWrong) throws IOException {
         isMisconfigured = isWrong;
-        Files.write(config(), lines);
+        Files.write(launched.config(), lines);
     }
 
     @Override

@@ -1,6 +1,8 @@
 package dev.balsa.chaos.lab;
 
 import dev.balsa.chaos.Shell;
+import dev.balsa.chaos.cluster.ClusterHealth;
+import dev.balsa.chaos.cluster.ExitHook;
 import dev.balsa.chaos.disk.BrokerDisk;
 import dev.balsa.chaos.disk.FaultPage;
 import dev.balsa.chaos.disk.FaultyLibc;
@@ -8,9 +10,7 @@ import dev.balsa.chaos.net.BrokerNetwork;
 import dev.balsa.chaos.net.Loopback;
 import dev.balsa.chaos.net.NetworkLab;
 import dev.balsa.chaos.plan.Misconfiguration;
-import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
-import dev.balsa.client.admin.ClusterDescription;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -18,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -47,22 +48,21 @@ public final class LabCluster implements AutoCloseable {
 
     private final Map<Integer, BrokerHost> hosts = new LinkedHashMap<>();
 
-    private final Thread shutdownHook;
+    private final ExitHook cleanUp;
     private boolean servesKafka;
     private LabSecurity security = LabSecurity.NONE;
 
     private LabCluster(LabSettings settings, BrokerNetwork network) {
         this.settings = settings;
         this.network = network;
-        this.shutdownHook = Thread.ofPlatform().name("balsa-lab").unstarted(this::onJvmShutdown);
-        Runtime.getRuntime().addShutdownHook(shutdownHook);
+        this.cleanUp = new ExitHook("balsa-lab", this::remove);
     }
 
     /** Creates the network, disks and data directories without starting any broker. */
     public static LabCluster create(LabSettings settings, BrokerHost.ExitListener exits) throws IOException {
         removeDisks(settings.home());
         BrokerNetwork network = settings.isPlain()
-                ? Loopback.onFreePorts(settings.brokers())
+                ? new Loopback()
                 : NetworkLab.create(settings.network(), settings.brokers(), settings.home());
         LabCluster cluster = new LabCluster(settings, network);
         try {
@@ -209,11 +209,6 @@ public final class LabCluster implements AutoCloseable {
         }
     }
 
-    /** Replaces a stopped broker's disk with an empty one, following the documented procedure. */
-    public void replaceDisk(BrokerHost host) throws IOException {
-        host.wipe();
-    }
-
     public List<BrokerHost> hosts() {
         return List.copyOf(hosts.values());
     }
@@ -272,54 +267,15 @@ public final class LabCluster implements AutoCloseable {
      *
      * @throws IOException on a timeout, with the last observed state
      */
-    public void awaitHealth(long timeoutMs) throws IOException {
-        await("the cluster is healthy", timeoutMs, now -> now.brokers().size() == hosts.size() && now.isHealthy());
-    }
-
-    private void await(String what, long timeoutMs, Predicate<ClusterDescription> condition) throws IOException {
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
-        String last = "no response";
+    public void awaitHealth(Duration timeout) throws IOException {
         try (BalsaAdmin admin = admin(HEALTH_TIMEOUT_MS)) {
-            while (System.nanoTime() - deadlineNanos < 0) {
-                ClusterDescription now = describe(admin);
-                if (now != null) {
-                    if (condition.test(now)) {
-                        return;
-                    }
-                    last = now.toString();
-                }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
-            }
-        }
-        throw new IOException("Timed out after " + timeoutMs + " ms waiting until " + what + "; " + last);
-    }
-
-    private static @Nullable ClusterDescription describe(BalsaAdmin admin) {
-        try {
-            return admin.describeCluster();
-        } catch (BalsaException e) {
-            // The cluster may be down on purpose; the caller reports a timeout.
-            return null;
-        }
-    }
-
-    private void onJvmShutdown() {
-        try {
-            remove();
-        } catch (IOException | RuntimeException e) {
-            System.err.println("Cleanup failed; the next run will complete it: " + e.getMessage());
+            ClusterHealth.await(admin, timeout, ClusterHealth.isComplete(hosts.size()), () -> {});
         }
     }
 
     @Override
     public void close() throws IOException {
-        try {
-            Runtime.getRuntime().removeShutdownHook(shutdownHook);
-        } catch (IllegalStateException e) {
-            // The JVM is shutting down, so the hook cleans up.
-            return;
-        }
-        remove();
+        cleanUp.close();
     }
 
     private void remove() throws IOException {

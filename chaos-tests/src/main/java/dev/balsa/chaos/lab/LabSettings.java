@@ -2,6 +2,7 @@ package dev.balsa.chaos.lab;
 
 import dev.balsa.chaos.cluster.ClassArchive;
 import dev.balsa.chaos.disk.BrokerDisk;
+import dev.balsa.cli.local.JvmCommandLine;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -91,22 +92,10 @@ public record LabSettings(
 
     /** Returns the JVM command line of a broker, using this JVM's class path. */
     List<String> java() {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        String home = System.getProperty("balsa.home");
+        List<String> command =
+                new ArrayList<>(JvmCommandLine.SERVER.jvm("-Xms96m", "-Xmx512m", "-XX:+ExitOnOutOfMemoryError"));
         if (isShortLived) {
-            command.add("-XX:TieredStopAtLevel=1");
-        }
-        if (home != null) {
-            command.add("@" + Path.of(home, "conf", "server.options"));
-            command.add("-Djava.library.path=" + Path.of(home, "cache"));
-        } else {
-            command.addAll(List.of(
-                    "-Xms96m",
-                    "-Xmx512m",
-                    "-XX:+ExitOnOutOfMemoryError",
-                    "--enable-native-access=ALL-UNNAMED",
-                    "--sun-misc-unsafe-memory-access=allow"));
+            command.add(1, "-XX:TieredStopAtLevel=1");
         }
         if (patches.isEmpty()) {
             command.addAll(ClassArchive.classPathOptions());

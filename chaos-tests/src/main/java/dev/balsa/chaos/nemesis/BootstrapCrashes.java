@@ -4,7 +4,7 @@ import dev.balsa.chaos.history.HistoryEvent.FaultPhase;
 import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.lab.BrokerHost;
 import dev.balsa.chaos.lab.LabCluster;
-import dev.balsa.chaos.plan.Fault;
+import dev.balsa.chaos.plan.Parameter;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
@@ -33,11 +33,11 @@ public final class BootstrapCrashes {
                     waitedMs += STEP_MS) {
                 PlanTime.elapse(STEP_MS);
             }
-            PlanTime.elapse(STEP_MS * ((Fault.BootstrapCrash) planned.fault()).step());
-            history.event(Nemesis.event(planned, FaultPhase.BEGIN, List.of(broker)));
+            PlanTime.elapse(STEP_MS * planned.fault().get(Parameter.STEP));
+            history.event(planned.event(FaultPhase.BEGIN, List.of(broker)));
             host.kill();
             host.start();
-            history.event(Nemesis.event(planned, FaultPhase.HEAL, List.of(broker)));
+            history.event(planned.event(FaultPhase.HEAL, List.of(broker)));
         }
     }
 }

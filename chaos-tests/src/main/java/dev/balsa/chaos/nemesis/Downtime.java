@@ -1,19 +1,14 @@
 package dev.balsa.chaos.nemesis;
 
 import dev.balsa.chaos.lab.BrokerHost;
-import dev.balsa.chaos.lab.LabCluster;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 
 /** Counts the faults that keep each broker down. The broker restarts when the last one is healed. */
 final class Downtime implements BrokerHost.Operator {
-    private final LabCluster cluster;
-    private final Map<Integer, Integer> faultCounts = new HashMap<>();
 
-    Downtime(LabCluster cluster) {
-        this.cluster = cluster;
-    }
+    private final Map<Integer, Integer> faultCounts = new HashMap<>();
 
     /** Keeps the broker from being started. Returns false if it was already held down. */
     synchronized boolean begin(BrokerHost host) {
@@ -30,7 +25,7 @@ final class Downtime implements BrokerHost.Operator {
     @Override
     public synchronized void onEmptyDiskNeeded(BrokerHost host) throws IOException {
         if (faultCounts.getOrDefault(host.id(), 0) == 0) {
-            cluster.replaceDisk(host);
+            host.wipe();
             host.start();
         }
     }

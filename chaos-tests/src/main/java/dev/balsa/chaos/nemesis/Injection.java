@@ -1,5 +1,6 @@
 package dev.balsa.chaos.nemesis;
 
+import dev.balsa.chaos.net.Undo;
 import dev.balsa.chaos.plan.Fault;
 import java.io.IOException;
 import java.util.List;
@@ -13,6 +14,5 @@ public interface Injection {
      * @param brokers the target broker ids
      * @return the action that heals the fault
      */
-    Healing inject(int id, Fault fault, long durationMs, List<Integer> brokers)
-            throws IOException, InterruptedException;
+    Undo inject(int id, Fault fault, long durationMs, List<Integer> brokers) throws IOException, InterruptedException;
 }

@@ -7,19 +7,15 @@ import dev.balsa.chaos.net.Impairment;
 import dev.balsa.chaos.net.NetworkLab;
 import dev.balsa.chaos.net.Undo;
 import dev.balsa.chaos.plan.Fault;
-import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.Parameter;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 
 /** Injects faults into the brokers of a lab cluster. Thread-safe; faults may overlap, even on one broker. */
-final class Injector {
-    /** The faults {@link #inject} supports, given network namespaces, loop volumes and a C compiler. */
-    static final Set<FaultKind> KINDS = EnumSet.complementOf(EnumSet.of(FaultKind.CRASH_CLIENT));
-
-    private static final long IN_SYNC_TIMEOUT_MS = 60_000;
+final class Injector implements Injection {
+    private static final Duration IN_SYNC_TIMEOUT = Duration.ofSeconds(60);
 
     private final LabCluster cluster;
     private final Downtime downtime;
@@ -33,82 +29,69 @@ final class Injector {
         cluster.hosts().forEach(host -> host.setOperator(downtime));
     }
 
-    /**
-     * @param id the fault's id in the plan
-     * @throws UnsupportedOperationException if the fault is not in {@link #KINDS}
-     */
-    Healing inject(int id, Fault fault, List<BrokerHost> hosts) throws IOException, InterruptedException {
-        List<Integer> ids = hosts.stream().map(BrokerHost::id).toList();
-
-        return switch (fault) {
-            case Fault.Kill() -> takeDown(hosts, BrokerHost::kill, host -> {});
-            case Fault.Pause() -> forEach(hosts, BrokerHost::pause, BrokerHost::resume);
-            case Fault.Restart() -> takeDown(hosts, Injector::stop, host -> {});
-            case Fault.RollingRestart() -> rollingRestart(hosts);
-            case Fault.Cut() -> undoing(cluster.network().cut(ids, others(ids)));
-            case Fault.OneWayCut(boolean isInbound) ->
-                undoing(
-                        isInbound
-                                ? cluster.network().drop(others(ids), ids, 100)
-                                : cluster.network().drop(ids, others(ids), 100));
-            case Fault.Bridge() -> bridge(ids);
-            case Fault.Isolate() -> undoing(cluster.network().cut(ids, allHostsExcept(ids)));
-            case Fault.Loss(int percent) -> loss(ids, percent);
-            case Fault.Bandwidth(int kilobitsPerSecond) -> bandwidth(ids, kilobitsPerSecond);
-            case Fault.Delay(int delayMs, int jitterMs) ->
-                undoing(cluster.network().impair(ids, Impairment.delay(delayMs, jitterMs)));
-            case Fault.Duplicate(int percent) -> undoing(cluster.network().impair(ids, Impairment.duplicate(percent)));
-            case Fault.Reorder(int percent) -> undoing(cluster.network().impair(ids, Impairment.reorder(percent)));
-            case Fault.Reset() -> forEach(hosts, host -> cluster.network().resetConnections(host.id()), host -> {});
-            case Fault.PowerCut() ->
+    @Override
+    public Undo inject(int id, Fault fault, long durationMs, List<Integer> ids)
+            throws IOException, InterruptedException {
+        List<BrokerHost> hosts = ids.stream().map(cluster::host).toList();
+        return switch (fault.kind()) {
+            case KILL -> takeDown(hosts, BrokerHost::kill, host -> {});
+            case PAUSE -> forEach(hosts, BrokerHost::pause, BrokerHost::resume);
+            case RESTART -> takeDown(hosts, BrokerHost::stop, host -> {});
+            case ROLLING_RESTART -> rollingRestart(hosts);
+            case CUT -> cluster.network().cut(ids, others(ids));
+            case ONE_WAY_CUT ->
+                fault.is(Parameter.INBOUND)
+                        ? cluster.network().drop(others(ids), ids, 100)
+                        : cluster.network().drop(ids, others(ids), 100);
+            case BRIDGE -> bridge(ids);
+            case ISOLATE -> cluster.network().cut(ids, allHostsExcept(ids));
+            case LOSS -> loss(ids, fault.get(Parameter.PERCENT));
+            case BANDWIDTH -> bandwidth(ids, fault.get(Parameter.KILOBITS_PER_SECOND));
+            case DELAY ->
+                cluster.network()
+                        .impair(ids, Impairment.delay(fault.get(Parameter.DELAY_MS), fault.get(Parameter.JITTER_MS)));
+            case DUPLICATE -> cluster.network().impair(ids, Impairment.duplicate(fault.get(Parameter.PERCENT)));
+            case REORDER -> cluster.network().impair(ids, Impairment.reorder(fault.get(Parameter.PERCENT)));
+            case RESET -> forEach(hosts, host -> cluster.network().resetConnections(host.id()), host -> {});
+            case POWER_CUT ->
                 takeDown(hosts, BrokerHost::cutPower, host -> host.disk().restorePower());
-            case Fault.DiskFull() ->
+            case DISK_FULL ->
                 forEach(hosts, host -> host.disk().fill(), host -> host.disk().free());
-            case Fault.DiskError() ->
+            case DISK_ERROR ->
                 allowingExit(
                         hosts,
                         host -> host.faults().failIo(true),
                         host -> host.faults().failIo(false));
-            case Fault.SyncError() ->
+            case SYNC_ERROR ->
                 allowingExit(
                         hosts,
                         host -> host.faults().failSyncs(true),
                         host -> host.faults().failSyncs(false));
-            case Fault.SlowSync(int delayMs) ->
+            case SLOW_SYNC ->
                 forEach(
                         hosts,
-                        host -> host.faults().slowSyncs(delayMs),
+                        host -> host.faults().slowSyncs(fault.get(Parameter.DELAY_MS)),
                         host -> host.faults().slowSyncs(0));
-            case Fault.LyingSync() ->
+            case LYING_SYNC ->
                 forEach(
                         hosts,
                         host -> host.faults().lieAboutSyncs(true),
                         host -> host.faults().lieAboutSyncs(false));
-            case Fault.BitFlip(int flips) ->
-                corrupt(hosts, host -> corrupter(id, host).flipBits(flips));
-            case Fault.Truncate(int sizeBytes) ->
-                corrupt(hosts, host -> corrupter(id, host).truncate(sizeBytes));
-            case Fault.ClockJump(int jumpMs) ->
-                forEach(
-                        hosts,
-                        host -> host.faults().setClock(jumpMs, 100),
-                        host -> host.faults().resetClock());
-            case Fault.ClockDrift(int percent) ->
-                forEach(
-                        hosts,
-                        host -> host.faults().setClock(0, percent),
-                        host -> host.faults().resetClock());
-            case Fault.MemoryLimit(int sizeMebibytes) ->
+            case BIT_FLIP -> corrupt(hosts, host -> corrupter(id, host).flipBits(fault.get(Parameter.FLIPS)));
+            case TRUNCATE -> corrupt(hosts, host -> corrupter(id, host).truncate(fault.get(Parameter.SIZE_BYTES)));
+            case CLOCK_JUMP -> setClocks(hosts, fault.get(Parameter.JUMP_MS), 100);
+            case CLOCK_DRIFT -> setClocks(hosts, 0, fault.get(Parameter.SPEED_PERCENT));
+            case MEMORY_LIMIT ->
                 allowingExit(
                         hosts,
-                        host -> host.limits().limitMemory((long) sizeMebibytes << 20),
+                        host -> host.limits().limitMemory((long) fault.get(Parameter.SIZE_MEBIBYTES) << 20),
                         host -> host.limits().removeMemoryLimit());
-            case Fault.CpuLimit(int percent) ->
+            case CPU_LIMIT ->
                 forEach(
                         hosts,
-                        host -> host.limits().limitCpu(percent),
+                        host -> host.limits().limitCpu(fault.get(Parameter.SPEED_PERCENT)),
                         host -> host.limits().removeCpuLimit());
-            case Fault.CrashClient _, Fault.Operator _, Fault.BootstrapCrash _, Fault.Simulated _ ->
+            default ->
                 throw new UnsupportedOperationException(fault.kind().text() + " cannot be injected into a broker");
         };
     }
@@ -122,7 +105,7 @@ final class Injector {
         void on(BrokerHost host) throws IOException;
     }
 
-    private static Healing forEach(List<BrokerHost> hosts, HostAction action, Repair repair)
+    private static Undo forEach(List<BrokerHost> hosts, HostAction action, Repair repair)
             throws IOException, InterruptedException {
         for (BrokerHost host : hosts) {
             action.on(host);
@@ -135,7 +118,7 @@ final class Injector {
     }
 
     /** Stops the brokers, and restarts them when the fault is healed. */
-    private Healing takeDown(List<BrokerHost> hosts, HostAction end, Repair beforeStart)
+    private Undo takeDown(List<BrokerHost> hosts, HostAction end, Repair beforeStart)
             throws IOException, InterruptedException {
         List<BrokerHost> hit = new ArrayList<>();
         for (BrokerHost host : hosts) {
@@ -156,79 +139,63 @@ final class Injector {
     }
 
     /** Corrupts files. If the journal is affected, the broker may fail to start and then gets an empty disk. */
-    private Healing corrupt(List<BrokerHost> hosts, HostAction corruption) throws IOException, InterruptedException {
-        return whileStopped(hosts, host -> {
+    private Undo corrupt(List<BrokerHost> hosts, HostAction corruption) throws IOException, InterruptedException {
+        HostAction action = host -> {
+            host.kill();
             corruption.on(host);
             host.expectStartupFailure();
-        });
+        };
+        return takeDown(hosts, action, host -> {});
     }
 
-    private Healing whileStopped(List<BrokerHost> hosts, HostAction corruption)
+    private static Undo setClocks(List<BrokerHost> hosts, int jumpMs, int speedPercent)
             throws IOException, InterruptedException {
-        return takeDown(
+        return forEach(
                 hosts,
-                host -> {
-                    host.kill();
-                    corruption.on(host);
-                },
-                host -> {});
+                host -> host.faults().setClock(jumpMs, speedPercent),
+                host -> host.faults().resetClock());
     }
 
     /** Injects a fault that may make the brokers exit. */
-    private Healing allowingExit(List<BrokerHost> hosts, HostAction action, Repair repair)
+    private Undo allowingExit(List<BrokerHost> hosts, HostAction action, Repair repair)
             throws IOException, InterruptedException {
         hosts.forEach(BrokerHost::expectExit);
-        Healing healing = forEach(hosts, action, repair);
+        Undo healing = forEach(hosts, action, repair);
         return () -> {
-            healing.heal();
+            healing.undo();
             for (BrokerHost host : hosts) {
                 downtime.onRestartNeeded(host);
             }
         };
     }
 
-    private Healing rollingRestart(List<BrokerHost> hosts) throws IOException, InterruptedException {
+    private Undo rollingRestart(List<BrokerHost> hosts) throws IOException, InterruptedException {
         for (BrokerHost host : hosts) {
-            takeDown(List.of(host), Injector::stop, _ -> {}).heal();
-            cluster.awaitHealth(IN_SYNC_TIMEOUT_MS);
+            takeDown(List.of(host), BrokerHost::stop, _ -> {}).undo();
+            cluster.awaitHealth(IN_SYNC_TIMEOUT);
         }
-        return Healing.NOTHING;
+        return () -> {};
     }
 
-    private static void stop(BrokerHost host) throws IOException, InterruptedException {
-        host.stop();
-    }
-
-    private Healing bridge(List<Integer> ids) throws IOException {
+    private Undo bridge(List<Integer> ids) throws IOException {
         List<Integer> others = others(ids);
         int half = (others.size() + 1) / 2;
-        return undoing(cluster.network().cut(others.subList(0, half), others.subList(half, others.size())));
+        return cluster.network().cut(others.subList(0, half), others.subList(half, others.size()));
     }
 
-    private Healing loss(List<Integer> ids, int percent) throws IOException {
+    private Undo loss(List<Integer> ids, int percent) throws IOException {
         List<Integer> allHosts = allHostsExcept(List.of());
         Undo out = cluster.network().drop(ids, allHosts, percent);
         Undo in = cluster.network().drop(allHosts, ids, percent);
-        return () -> {
-            out.undo();
-            in.undo();
-        };
+        return Undo.all(List.of(out, in));
     }
 
-    private Healing bandwidth(List<Integer> ids, int kilobitsPerSecond) throws IOException {
+    private Undo bandwidth(List<Integer> ids, int kilobitsPerSecond) throws IOException {
         List<Undo> undo = new ArrayList<>();
         for (int id : ids) {
             undo.add(cluster.network().limitRate(id, kilobitsPerSecond));
         }
-        return () -> {
-            for (Undo one : undo) {
-                one.undo();
-            }
-        };
-    }
-
-    private static Healing undoing(Undo undo) {
-        return undo::undo;
+        return Undo.all(undo);
     }
 
     private FileCorrupter corrupter(int id, BrokerHost host) {

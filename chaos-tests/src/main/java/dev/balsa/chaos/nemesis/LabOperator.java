@@ -49,7 +49,7 @@ record LabOperator(LabCluster cluster, Downtime downtime, HealthMonitor health) 
                 host.kill();
             }
             case START -> downtime.end(host);
-            case WIPE -> cluster.replaceDisk(host);
+            case WIPE -> host.wipe();
             case BACK_UP -> host.copyDisk(BACKUP);
             case RESTORE -> host.restoreDisk(BACKUP);
             case DELETE_STATE -> host.disk().delete("state");

@@ -5,11 +5,11 @@ import dev.balsa.chaos.history.HistoryEvent.FaultPhase;
 import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.lab.BrokerHost;
 import dev.balsa.chaos.lab.LabCluster;
+import dev.balsa.chaos.net.Undo;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.OperatorScript;
 import dev.balsa.chaos.plan.Plan;
-import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -25,6 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,20 +48,19 @@ public final class Nemesis implements AutoCloseable {
     private final Targets targets;
     private final Injection injection;
     private final HistoryWriter history;
-    private final ClientTargets clients;
+    private final IntConsumer crashClient;
     private final @Nullable LabOperator operator;
     private final ExecutorService executor = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("nemesis-", 0).factory());
 
     /** Injects faults into a lab cluster, and records its health verdicts next to the actual state of {@code topic}. */
-    public Nemesis(LabCluster cluster, HistoryWriter history, long seed, String topic, ClientTargets clients) {
-        Downtime downtime = new Downtime(cluster);
-        Injector injector = new Injector(cluster, downtime, seed);
+    public Nemesis(LabCluster cluster, HistoryWriter history, long seed, String topic, IntConsumer crashClient) {
+        Downtime downtime = new Downtime();
+
         this.targets = new Targets(cluster.hosts().stream().map(BrokerHost::id).toList(), cluster::admin);
-        this.injection = (id, fault, _, brokers) ->
-                injector.inject(id, fault, brokers.stream().map(cluster::host).toList());
+        this.injection = new Injector(cluster, downtime, seed);
         this.history = history;
-        this.clients = clients;
+        this.crashClient = crashClient;
         this.operator = new LabOperator(cluster, downtime, new HealthMonitor(cluster, history, topic));
     }
 
@@ -69,24 +69,24 @@ public final class Nemesis implements AutoCloseable {
      *
      * @param brokers all broker ids
      * @param admins creates admin clients with short timeouts
+     * @param crashClient crashes the client with an index and starts a replacement, without blocking
      */
     public Nemesis(
             List<Integer> brokers,
             Supplier<BalsaAdmin> admins,
             Injection injection,
             HistoryWriter history,
-            ClientTargets clients) {
+            IntConsumer crashClient) {
         this.targets = new Targets(brokers, admins);
         this.injection = injection;
         this.history = history;
-        this.clients = clients;
+        this.crashClient = crashClient;
         this.operator = null;
     }
 
     /** Returns the fault kinds that generated plans for a lab cluster may contain. */
     public static Set<FaultKind> kinds() {
-        Set<FaultKind> kinds = EnumSet.copyOf(Injector.KINDS);
-        kinds.add(FaultKind.CRASH_CLIENT);
+        Set<FaultKind> kinds = EnumSet.allOf(FaultKind.class);
         kinds.removeIf(kind -> !kind.isGenerated());
         return kinds;
     }
@@ -112,15 +112,8 @@ public final class Nemesis implements AutoCloseable {
 
     /**
      * Runs the plan until its duration has elapsed and every fault is healed. Returns the number of faults injected.
-     */
-    public int run(Plan plan) throws IOException, InterruptedException {
-        return run(plan, () -> false);
-    }
-
-    /**
-     * Like {@link #run(Plan)}, but can return early, leaving faults active.
      *
-     * @param shouldStop polled on the calling thread; true stops the run
+     * @param shouldStop polled on the calling thread; true stops the run, leaving faults active
      */
     public int run(Plan plan, BooleanSupplier shouldStop) throws IOException, InterruptedException {
         long startNanos = System.nanoTime();
@@ -184,7 +177,7 @@ public final class Nemesis implements AutoCloseable {
         Fault fault = planned.fault();
         if (planned.target() instanceof Target.Client(int pick)) {
             record(planned, FaultPhase.BEGIN, List.of());
-            clients.crash(pick);
+            crashClient.accept(pick);
             record(planned, FaultPhase.HEAL, List.of());
             return true;
         }
@@ -193,7 +186,7 @@ public final class Nemesis implements AutoCloseable {
             record(planned, FaultPhase.FAILED, List.of());
             return false;
         }
-        if (fault instanceof Fault.Operator) {
+        if (fault.isScripted()) {
             OperatorScript script =
                     OperatorScript.of(planned, ids, operator().cluster().hosts().size());
             record(planned, FaultPhase.BEGIN, script.affectedBrokers());
@@ -203,9 +196,9 @@ public final class Nemesis implements AutoCloseable {
         }
         record(planned, FaultPhase.BEGIN, ids);
         long startNanos = System.nanoTime();
-        Healing healing = injection.inject(planned.id(), fault, planned.durationMs(), ids);
+        Undo healing = injection.inject(planned.id(), fault, planned.durationMs(), ids);
         PlanTime.until(startNanos + TimeUnit.MILLISECONDS.toNanos(planned.durationMs()));
-        healing.heal();
+        healing.undo();
         record(planned, FaultPhase.HEAL, ids);
         return true;
     }
@@ -220,12 +213,7 @@ public final class Nemesis implements AutoCloseable {
     }
 
     private void record(PlannedFault planned, FaultPhase phase, List<Integer> brokers) {
-        history.event(event(planned, phase, brokers));
-    }
-
-    static HistoryEvent event(PlannedFault planned, FaultPhase phase, List<Integer> brokers) {
-        return new HistoryEvent.Fault(
-                planned.id(), phase, PlanText.fault(planned.fault()), PlanText.target(planned.target()), brokers);
+        history.event(planned.event(phase, brokers));
     }
 
     /** Interrupts the active faults without healing them. */

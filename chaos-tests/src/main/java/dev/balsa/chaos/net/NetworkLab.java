@@ -173,11 +173,7 @@ public final class NetworkLab implements BrokerNetwork {
             }
             undo.add(link.impair(impairment));
         }
-        return () -> {
-            for (Undo one : undo) {
-                one.undo();
-            }
-        };
+        return Undo.all(undo);
     }
 
     /** Resets all of the broker's TCP connections, on both sides. */

@@ -1,51 +1,76 @@
 package dev.balsa.chaos.plan;
 
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
-/** The fault kinds, with the constraints that keep a plan within Balsa's fault model. */
+/**
+ * The fault kinds, with their parameters and the constraints that keep a plan within Balsa's fault model.
+ * {@link OperatorScript} describes the faults of operators.
+ */
 public enum FaultKind {
-    KILL("kill", Scope.ANY),
-    PAUSE("pause", Scope.ANY),
-    RESTART("restart", Scope.ANY),
-    ROLLING_RESTART("rolling-restart", Scope.ALL_BROKERS),
-    CUT("cut", Scope.ANY),
-    ONE_WAY_CUT("one-way-cut", Scope.ANY),
-    BRIDGE("bridge", Scope.SINGLE),
-    ISOLATE("isolate", Scope.ANY),
-    LOSS("loss", Scope.ANY),
-    DUPLICATE("duplicate", Scope.ANY),
-    DELAY("delay", Scope.ANY),
-    REORDER("reorder", Scope.ANY),
-    BANDWIDTH("bandwidth", Scope.ANY),
-    RESET("reset", Scope.ANY),
-    POWER_CUT("power-cut", Scope.ANY),
-    DISK_FULL("disk-full", Scope.ANY),
-    DISK_ERROR("disk-error", Scope.SINGLE),
-    SYNC_ERROR("sync-error", Scope.SINGLE),
-    SLOW_SYNC("slow-sync", Scope.ANY),
-    LYING_SYNC("lying-sync", Scope.CONTROL),
-    BIT_FLIP("bit-flip", Scope.ONE_DISK),
-    TRUNCATE("truncate", Scope.ONE_DISK),
-    WIPE_DISK("wipe-disk", Scope.ONE_DISK),
-    RESTORE_OLD_DISK("restore-old-disk", Scope.EXCLUSIVE),
-    CLOCK_JUMP("clock-jump", Scope.ANY),
-    CLOCK_DRIFT("clock-drift", Scope.ANY),
-    MEMORY_LIMIT("memory-limit", Scope.SINGLE),
-    CPU_LIMIT("cpu-limit", Scope.ANY),
-    CRASH_CLIENT("crash-client", Scope.CLIENT),
-    WIPE_TWO_DISKS("wipe-two-disks", Scope.OPERATOR),
-    WIPE_WITH_WRONG_VOTERS("wipe-with-wrong-voters", Scope.OPERATOR),
-    RESTORE_WHILE_LAGGING("restore-while-lagging", Scope.OPERATOR),
-    RESTORE_WITHOUT_WITNESS("restore-without-witness", Scope.OPERATOR),
-    DELETE_STATE("delete-state", Scope.OPERATOR),
-    SWAPPED_VOTERS("swapped-voters", Scope.OPERATOR),
-    UNREACHABLE_VOTERS("unreachable-voters", Scope.OPERATOR),
-    WRONG_ADVERTISED_ADDRESS("wrong-advertised-address", Scope.OPERATOR),
-    BOOTSTRAP_CRASH("bootstrap-crash", Scope.OPERATOR),
-    WRONG_CLOCK("wrong-clock", Scope.SIMULATED),
-    METADATA_CUT("metadata-cut", Scope.SIMULATED),
-    CONTROLLER_CUT("controller-cut", Scope.SIMULATED),
-    STRAY_COPY("stray-copy", Scope.SIMULATED);
+    /** SIGKILL, followed by a restart. */
+    KILL(Scope.ANY),
+    /** SIGSTOP until SIGCONT. */
+    PAUSE(Scope.ANY),
+    /** A graceful shutdown, followed by a restart. */
+    RESTART(Scope.ANY),
+    /** Restarts the target brokers in turn, waiting for each to catch up. */
+    ROLLING_RESTART(Scope.ALL_BROKERS),
+    /** Partitions the target from the other brokers. Clients still reach all brokers. */
+    CUT(Scope.ANY),
+    ONE_WAY_CUT(Scope.ANY, Parameter.INBOUND),
+    /** The other brokers are split in two halves that both see the target, but not each other. */
+    BRIDGE(Scope.SINGLE),
+    /** Partitions the target from all brokers and clients. */
+    ISOLATE(Scope.ANY),
+    LOSS(Scope.ANY, Parameter.PERCENT),
+    DUPLICATE(Scope.ANY, Parameter.PERCENT),
+    DELAY(Scope.ANY, Parameter.DELAY_MS, Parameter.JITTER_MS),
+    REORDER(Scope.ANY, Parameter.PERCENT),
+    BANDWIDTH(Scope.ANY, Parameter.KILOBITS_PER_SECOND),
+    /** Every connection of the target is reset, once. */
+    RESET(Scope.ANY),
+    /** Kills the process and discards all data that was not fsynced. */
+    POWER_CUT(Scope.ANY),
+    DISK_FULL(Scope.ANY),
+    /** Reads and writes in the data directory fail with EIO. */
+    DISK_ERROR(Scope.SINGLE),
+    /** Every fsync fails with EIO. */
+    SYNC_ERROR(Scope.SINGLE),
+    SLOW_SYNC(Scope.ANY, Parameter.DELAY_MS),
+    /** Every fsync succeeds without persisting data. No guarantee holds if a majority does this and loses power. */
+    LYING_SYNC(Scope.CONTROL),
+    /** Stops the broker and flips bits in its files. */
+    BIT_FLIP(Scope.ONE_DISK, Parameter.FLIPS),
+    /** Stops the broker and removes bytes from the end of its newest file. */
+    TRUNCATE(Scope.ONE_DISK, Parameter.SIZE_BYTES),
+    WIPE_DISK(Scope.ONE_DISK),
+    RESTORE_OLD_DISK(Scope.EXCLUSIVE),
+    CLOCK_JUMP(Scope.ANY, Parameter.JUMP_MS),
+    CLOCK_DRIFT(Scope.ANY, Parameter.SPEED_PERCENT),
+    MEMORY_LIMIT(Scope.SINGLE, Parameter.SIZE_MEBIBYTES),
+    CPU_LIMIT(Scope.ANY, Parameter.SPEED_PERCENT),
+    /** Abandons a client without closing it and starts a replacement. */
+    CRASH_CLIENT(Scope.CLIENT),
+    WIPE_TWO_DISKS(Scope.OPERATOR),
+    WIPE_WITH_WRONG_VOTERS(Scope.OPERATOR),
+    RESTORE_WHILE_LAGGING(Scope.OPERATOR),
+    RESTORE_WITHOUT_WITNESS(Scope.OPERATOR),
+    DELETE_STATE(Scope.OPERATOR),
+    SWAPPED_VOTERS(Scope.OPERATOR),
+    UNREACHABLE_VOTERS(Scope.OPERATOR),
+    WRONG_ADVERTISED_ADDRESS(Scope.OPERATOR),
+    /** A crash and restart while the cluster is first created, whatever the planned time. */
+    BOOTSTRAP_CRASH(Scope.OPERATOR, Parameter.STEP),
+    WRONG_CLOCK(Scope.SIMULATED, Parameter.ERROR_SECONDS, Parameter.AT_BOOT, Parameter.CORRECTED),
+    /** Drops the metadata log's Raft messages from and to the target, whose partitions keep their majorities. */
+    METADATA_CUT(Scope.SIMULATED),
+    /** Cuts the link between the target and the active controller, or the next broker if that is the target. */
+    CONTROLLER_CUT(Scope.SIMULATED),
+    /** Recovers a copy of the target's disk by force on another machine, then lets it reach the cluster. */
+    STRAY_COPY(Scope.SIMULATED);
 
     /** The targets that a generated plan may choose. */
     enum Scope {
@@ -69,17 +94,23 @@ public enum FaultKind {
         CONTROL
     }
 
-    private final String text;
     private final Scope scope;
 
-    FaultKind(String text, Scope scope) {
-        this.text = text;
+    @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
+    private final List<Parameter> parameters;
+
+    FaultKind(Scope scope, Parameter... parameters) {
         this.scope = scope;
+        this.parameters = List.of(parameters);
     }
 
     /** The name in plans, histories and on command lines. */
     public String text() {
-        return text;
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    List<Parameter> parameters() {
+        return parameters;
     }
 
     Scope scope() {
@@ -117,11 +148,6 @@ public enum FaultKind {
     }
 
     public static Optional<FaultKind> ofText(String text) {
-        for (FaultKind kind : values()) {
-            if (kind.text.equals(text)) {
-                return Optional.of(kind);
-            }
-        }
-        return Optional.empty();
+        return Arrays.stream(values()).filter(kind -> kind.text().equals(text)).findFirst();
     }
 }

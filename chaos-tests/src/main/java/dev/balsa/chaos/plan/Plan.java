@@ -35,14 +35,14 @@ public record Plan(long seed, long durationMs, List<PlannedFault> faults) {
     /** Returns the crashes that are injected while the cluster is created. */
     public List<PlannedFault> duringBootstrap() {
         return faults.stream()
-                .filter(planned -> planned.fault() instanceof Fault.BootstrapCrash)
+                .filter(planned -> planned.fault().kind() == FaultKind.BOOTSTRAP_CRASH)
                 .toList();
     }
 
     /** Returns the faults that are injected under load, in order. */
     public List<PlannedFault> underLoad() {
         return faults.stream()
-                .filter(planned -> !(planned.fault() instanceof Fault.BootstrapCrash))
+                .filter(planned -> planned.fault().kind() != FaultKind.BOOTSTRAP_CRASH)
                 .toList();
     }
 }

@@ -84,9 +84,7 @@ public final class PlanGenerator {
     }
 
     private void add(long atMs, FaultKind kind) {
-        long durationMs = Math.min(durationMs(kind), options.durationMs() - atMs);
-        Fault fault = fault(kind);
-        Target target = target(kind);
+        PlannedFault planned = draw(faults.size() + 1, atMs, kind);
         if (atMs < quietUntilMs || (kind.isExclusive() && atMs < busyUntilMs + options.settleMs())) {
             return;
         }
@@ -94,13 +92,13 @@ public final class PlanGenerator {
             if (atMs < repairedAtMs) {
                 return;
             }
-            repairedAtMs = atMs + durationMs + options.repairMs();
+            repairedAtMs = planned.endMs() + options.repairMs();
         }
         if (kind.isExclusive()) {
-            quietUntilMs = atMs + durationMs + options.settleMs();
+            quietUntilMs = planned.endMs() + options.settleMs();
         }
-        busyUntilMs = Math.max(busyUntilMs, atMs + durationMs);
-        faults.add(new PlannedFault(faults.size() + 1, atMs, durationMs, fault, target));
+        busyUntilMs = Math.max(busyUntilMs, planned.endMs());
+        faults.add(planned);
     }
 
     /** Draws the parameters, duration and target of one fault. */
@@ -114,36 +112,7 @@ public final class PlanGenerator {
             case RESET, CRASH_CLIENT, BOOTSTRAP_CRASH -> 0;
             case CLOCK_JUMP, CLOCK_DRIFT, CPU_LIMIT, MEMORY_LIMIT, BANDWIDTH, LOSS, DUPLICATE, DELAY, REORDER ->
                 between(2_000, 8_000);
-            case KILL,
-                    PAUSE,
-                    RESTART,
-                    ROLLING_RESTART,
-                    CUT,
-                    ONE_WAY_CUT,
-                    BRIDGE,
-                    ISOLATE,
-                    POWER_CUT,
-                    DISK_FULL,
-                    DISK_ERROR,
-                    SYNC_ERROR,
-                    SLOW_SYNC,
-                    LYING_SYNC,
-                    BIT_FLIP,
-                    TRUNCATE,
-                    WIPE_DISK,
-                    RESTORE_OLD_DISK,
-                    WIPE_TWO_DISKS,
-                    WIPE_WITH_WRONG_VOTERS,
-                    RESTORE_WHILE_LAGGING,
-                    RESTORE_WITHOUT_WITNESS,
-                    DELETE_STATE,
-                    SWAPPED_VOTERS,
-                    UNREACHABLE_VOTERS,
-                    WRONG_ADVERTISED_ADDRESS,
-                    WRONG_CLOCK,
-                    METADATA_CUT,
-                    CONTROLLER_CUT,
-                    STRAY_COPY -> between(500, 4_000);
+            default -> between(500, 4_000);
         };
     }
 
@@ -153,46 +122,20 @@ public final class PlanGenerator {
 
     private Fault fault(FaultKind kind) {
         return switch (kind) {
-            case KILL -> new Fault.Kill();
-            case PAUSE -> new Fault.Pause();
-            case RESTART -> new Fault.Restart();
-            case ROLLING_RESTART -> new Fault.RollingRestart();
-            case CUT -> new Fault.Cut();
-            case ONE_WAY_CUT -> new Fault.OneWayCut(random.nextBoolean());
-            case BRIDGE -> new Fault.Bridge();
-            case ISOLATE -> new Fault.Isolate();
-            case LOSS -> new Fault.Loss(between(1, 30));
-            case DUPLICATE -> new Fault.Duplicate(between(5, 50));
-            case DELAY -> new Fault.Delay(between(10, 300), between(0, 100));
-            case REORDER -> new Fault.Reorder(between(5, 50));
-            case BANDWIDTH -> new Fault.Bandwidth(between(200, 8_000));
-            case RESET -> new Fault.Reset();
-            case POWER_CUT -> new Fault.PowerCut();
-            case DISK_FULL -> new Fault.DiskFull();
-            case DISK_ERROR -> new Fault.DiskError();
-            case SYNC_ERROR -> new Fault.SyncError();
-            case SLOW_SYNC -> new Fault.SlowSync(between(50, 1_000));
-            case LYING_SYNC -> new Fault.LyingSync();
-            case BIT_FLIP -> new Fault.BitFlip(between(1, 16));
-            case TRUNCATE -> new Fault.Truncate(between(1, 65_536));
-            case WIPE_DISK,
-                    RESTORE_OLD_DISK,
-                    WIPE_TWO_DISKS,
-                    WIPE_WITH_WRONG_VOTERS,
-                    RESTORE_WHILE_LAGGING,
-                    RESTORE_WITHOUT_WITNESS,
-                    DELETE_STATE,
-                    SWAPPED_VOTERS,
-                    UNREACHABLE_VOTERS,
-                    WRONG_ADVERTISED_ADDRESS -> new Fault.Operator(kind);
-            case BOOTSTRAP_CRASH -> new Fault.BootstrapCrash(between(1, OperatorPlan.BOOTSTRAP_STEPS));
-            case CLOCK_JUMP -> new Fault.ClockJump(between(-3_600_000, 3_600_000));
-            case CLOCK_DRIFT -> new Fault.ClockDrift(random.nextBoolean() ? 200 : 50);
-            case MEMORY_LIMIT -> new Fault.MemoryLimit(between(512, 1_024));
-            case CPU_LIMIT -> new Fault.CpuLimit(between(10, 50));
-            case CRASH_CLIENT -> new Fault.CrashClient();
-            case WRONG_CLOCK, METADATA_CUT, CONTROLLER_CUT, STRAY_COPY ->
-                throw new IllegalArgumentException(kind.text() + " is drawn by SwarmPlan");
+            case ONE_WAY_CUT -> Fault.of(kind, random.nextBoolean() ? 1 : 0);
+            case LOSS -> Fault.of(kind, between(1, 30));
+            case DUPLICATE, REORDER -> Fault.of(kind, between(5, 50));
+            case DELAY -> Fault.of(kind, between(10, 300), between(0, 100));
+            case BANDWIDTH -> Fault.of(kind, between(200, 8_000));
+            case SLOW_SYNC -> Fault.of(kind, between(50, 1_000));
+            case BIT_FLIP -> Fault.of(kind, between(1, 16));
+            case TRUNCATE -> Fault.of(kind, between(1, 65_536));
+            case BOOTSTRAP_CRASH -> Fault.of(kind, between(1, OperatorPlan.BOOTSTRAP_STEPS));
+            case CLOCK_JUMP -> Fault.of(kind, between(-3_600_000, 3_600_000));
+            case CLOCK_DRIFT -> Fault.of(kind, random.nextBoolean() ? 200 : 50);
+            case MEMORY_LIMIT -> Fault.of(kind, between(512, 1_024));
+            case CPU_LIMIT -> Fault.of(kind, between(10, 50));
+            default -> Fault.of(kind);
         };
     }
 

@@ -1,15 +1,13 @@
 package dev.balsa.chaos.plan;
 
+import dev.balsa.simulation.Minimizer;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Minimises a failing plan. It first removes faults (delta debugging; Zeller and Hildebrandt, TSE 2002), then narrows
- * targets, shortens and weakens faults, and trims idle time. A run takes minutes, so results are cached and the largest
- * reductions come first.
+ * Minimises a failing plan. It first removes faults, then narrows targets, shortens and weakens faults, and trims idle
+ * time. A run takes minutes, so the largest reductions come first.
  */
 public final class PlanMinimizer {
     private static final long MIN_DURATION_MS = 250;
@@ -23,17 +21,7 @@ public final class PlanMinimizer {
      */
     public record Minimised(Plan smallest, int runs, boolean isComplete) {}
 
-    private final Predicate<Plan> fails;
-    private final int maxRuns;
-    private final Map<Plan, Boolean> tried = new HashMap<>();
-    private Plan smallest;
-    private int runs;
-
-    private PlanMinimizer(Plan failing, int maxRuns, Predicate<Plan> fails) {
-        this.fails = fails;
-        this.maxRuns = maxRuns;
-        this.smallest = failing;
-    }
+    private PlanMinimizer() {}
 
     /**
      * @param failing a plan known to fail
@@ -41,10 +29,10 @@ public final class PlanMinimizer {
      * @param fails runs a plan; invoked sequentially on the calling thread
      */
     public static Minimised minimise(Plan failing, int maxRuns, Predicate<Plan> fails) {
-        PlanMinimizer minimizer = new PlanMinimizer(failing, maxRuns, fails);
-        minimizer.dropFaults();
-        minimizer.simplify();
-        return new Minimised(minimizer.smallest, minimizer.runs, minimizer.runs < maxRuns);
+        Minimizer<Plan> search = new Minimizer<>(failing, maxRuns, fails);
+        search.dropFaults(Plan::faults, failing::with);
+        simplify(search);
+        return new Minimised(search.smallest(), search.runs(), search.hasRunsLeft());
     }
 
     /** For nondeterministic failures: a plan fails if {@code needed} of at most {@code attempts} runs fail. */
@@ -63,71 +51,26 @@ public final class PlanMinimizer {
         };
     }
 
-    private void dropFaults() {
-        if (smallest.faults().isEmpty() || accepts(smallest.with(List.of()))) {
-            return;
-        }
-        int parts = 2;
-        while (smallest.faults().size() > 1 && runs < maxRuns) {
-            int size = smallest.faults().size();
-            int granularity = Math.min(parts, size);
-            if (granularity > 1 && keepsOnePart(granularity)) {
-                parts = 2;
-            } else if (dropsOnePart(granularity)) {
-                parts = Math.max(2, granularity - 1);
-            } else if (granularity == size) {
-                return;
-            } else {
-                parts = 2 * granularity;
-            }
-        }
-    }
-
-    private boolean keepsOnePart(int parts) {
-        List<PlannedFault> faults = smallest.faults();
-        for (int part = 0; part < parts; part++) {
-            if (accepts(smallest.with(faults.subList(begin(part, parts), begin(part + 1, parts))))) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private boolean dropsOnePart(int parts) {
-        List<PlannedFault> faults = smallest.faults();
-        for (int part = 0; part < parts; part++) {
-            List<PlannedFault> rest = new ArrayList<>(faults.subList(0, begin(part, parts)));
-            rest.addAll(faults.subList(begin(part + 1, parts), faults.size()));
-            if (accepts(smallest.with(rest))) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private int begin(int part, int parts) {
-        return part * smallest.faults().size() / parts;
-    }
-
-    private void simplify() {
+    private static void simplify(Minimizer<Plan> search) {
         boolean changed = true;
-        while (changed && runs < maxRuns) {
+        while (changed && search.hasRunsLeft()) {
             changed = false;
-            for (int index = 0; index < smallest.faults().size(); index++) {
-                while (simplifyOne(index)) {
+            for (int index = 0; index < search.smallest().faults().size(); index++) {
+                while (simplifyOne(search, index)) {
                     changed = true;
                 }
             }
-            changed |= accepts(shortened());
+            changed |= search.accepts(shortened(search.smallest()));
         }
     }
 
-    private boolean simplifyOne(int index) {
+    private static boolean simplifyOne(Minimizer<Plan> search, int index) {
+        Plan smallest = search.smallest();
         PlannedFault planned = smallest.faults().get(index);
         for (PlannedFault simpler : Simplifications.of(planned, MIN_DURATION_MS)) {
             List<PlannedFault> faults = new ArrayList<>(smallest.faults());
             faults.set(index, simpler);
-            if (accepts(smallest.with(faults))) {
+            if (search.accepts(smallest.with(faults))) {
                 return true;
             }
         }
@@ -135,7 +78,7 @@ public final class PlanMinimizer {
     }
 
     /** Trims the idle time before the first fault and after the last. */
-    private Plan shortened() {
+    private static Plan shortened(Plan smallest) {
         if (smallest.faults().isEmpty()) {
             return smallest;
         }
@@ -148,24 +91,5 @@ public final class PlanMinimizer {
                     fault.id(), fault.atMs() - firstMs, fault.durationMs(), fault.fault(), fault.target()));
         }
         return new Plan(smallest.seed(), Math.min(smallest.durationMs(), lastMs + TAIL_MS), earlier);
-    }
-
-    private boolean accepts(Plan candidate) {
-        if (candidate.equals(smallest)) {
-            return false;
-        }
-        Boolean known = tried.get(candidate);
-        if (known == null) {
-            if (runs >= maxRuns) {
-                return false;
-            }
-            runs++;
-            known = fails.test(candidate);
-            tried.put(candidate, known);
-        }
-        if (known) {
-            smallest = candidate;
-        }
-        return known;
     }
 }

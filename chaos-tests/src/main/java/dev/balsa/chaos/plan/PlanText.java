@@ -2,6 +2,7 @@ package dev.balsa.chaos.plan;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * Plans as text:
@@ -17,7 +18,7 @@ import java.util.List;
  * Empty lines and lines that begin with # are skipped.
  */
 public final class PlanText {
-    private static final String FIRST_LINE = "balsa-plan 1";
+    static final String FIRST_LINE = "balsa-plan 1";
 
     private PlanText() {}
 
@@ -34,11 +35,7 @@ public final class PlanText {
 
     /** @throws PlanFormatException at the first malformed line */
     public static Plan parse(List<String> lines) throws PlanFormatException {
-        return new PlanParser(lines).parse();
-    }
-
-    static String firstLine() {
-        return FIRST_LINE;
+        return PlanParser.parse(lines);
     }
 
     public static String line(PlannedFault planned) {
@@ -48,43 +45,10 @@ public final class PlanText {
 
     /** Formats a fault in plan syntax, such as {@code loss(20)}. */
     public static String fault(Fault fault) {
-        String name = fault.kind().text();
-        return switch (fault) {
-            case Fault.OneWayCut(boolean isInbound) -> call(name, isInbound ? "in" : "out");
-            case Fault.Loss(int percent) -> call(name, percent);
-            case Fault.Duplicate(int percent) -> call(name, percent);
-            case Fault.Delay(int delayMs, int jitterMs) -> call(name, delayMs + "," + jitterMs);
-            case Fault.Reorder(int percent) -> call(name, percent);
-            case Fault.Bandwidth(int kilobits) -> call(name, kilobits);
-            case Fault.SlowSync(int delayMs) -> call(name, delayMs);
-            case Fault.BitFlip(int flips) -> call(name, flips);
-            case Fault.Truncate(int sizeBytes) -> call(name, sizeBytes);
-            case Fault.ClockJump(int jumpMs) -> call(name, jumpMs);
-            case Fault.ClockDrift(int percent) -> call(name, percent);
-            case Fault.MemoryLimit(int sizeMebibytes) -> call(name, sizeMebibytes);
-            case Fault.CpuLimit(int percent) -> call(name, percent);
-            case Fault.BootstrapCrash(int step) -> call(name, step);
-            case Fault.WrongClock(int seconds, boolean atBoot, boolean isCorrected) ->
-                call(name, seconds + (atBoot ? ",boot" : ",running") + (isCorrected ? ",corrected" : ",kept"));
-            case Fault.Kill _,
-                    Fault.MetadataCut _,
-                    Fault.ControllerCut _,
-                    Fault.StrayCopy _,
-                    Fault.Pause _,
-                    Fault.Restart _,
-                    Fault.RollingRestart _,
-                    Fault.Cut _,
-                    Fault.Bridge _,
-                    Fault.Isolate _,
-                    Fault.Reset _,
-                    Fault.PowerCut _,
-                    Fault.DiskFull _,
-                    Fault.DiskError _,
-                    Fault.SyncError _,
-                    Fault.LyingSync _,
-                    Fault.Operator _,
-                    Fault.CrashClient _ -> name;
-        };
+        String arguments = fault.kind().parameters().stream()
+                .map(parameter -> parameter.format(fault.get(parameter)))
+                .collect(Collectors.joining(","));
+        return arguments.isEmpty() ? fault.kind().text() : call(fault.kind().text(), arguments);
     }
 
     /** Formats a target in plan syntax, such as {@code leader(orders-0)}. */

@@ -28,7 +28,7 @@ public record PlanValidator(int brokers, List<String> partitions, List<String> g
 
     private Optional<String> error(PlannedFault planned) {
         FaultKind kind = planned.fault().kind();
-        if (planned.fault() instanceof Fault.Simulated) {
+        if (kind.scope() == FaultKind.Scope.SIMULATED) {
             return Optional.of(kind.text() + " exists only in balsa simulate --cluster");
         }
         if (OperatorScript.KINDS.contains(kind) && brokers < 3) {

@@ -1,5 +1,8 @@
 package dev.balsa.chaos.plan;
 
+import dev.balsa.chaos.history.HistoryEvent;
+import java.util.List;
+
 /**
  * @param id unique in the plan, and stable when other faults are removed
  * @param atMs start time relative to the fault phase
@@ -10,7 +13,7 @@ public record PlannedFault(int id, long atMs, long durationMs, Fault fault, Targ
         if (id < 0 || atMs < 0 || durationMs < 0) {
             throw new IllegalArgumentException("negative: " + id + " at " + atMs + " for " + durationMs);
         }
-        if (fault instanceof Fault.BootstrapCrash
+        if (fault.kind() == FaultKind.BOOTSTRAP_CRASH
                 && !(target instanceof Target.Broker || target instanceof Target.One)) {
             throw new IllegalArgumentException("bootstrap-crash needs the target broker(ID) or one(PICK)");
         }
@@ -23,5 +26,10 @@ public record PlannedFault(int id, long atMs, long durationMs, Fault fault, Targ
 
     public long endMs() {
         return atMs + durationMs;
+    }
+
+    /** Returns the history's event for one phase of this fault. */
+    public HistoryEvent event(HistoryEvent.FaultPhase phase, List<Integer> brokers) {
+        return new HistoryEvent.Fault(id, phase, PlanText.fault(fault), PlanText.target(target), brokers);
     }
 }

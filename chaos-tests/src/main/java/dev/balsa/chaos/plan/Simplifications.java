@@ -3,9 +3,20 @@ package dev.balsa.chaos.plan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Generates narrower, shorter and weaker variants of a planned fault. */
 final class Simplifications {
+    private static final Set<FaultKind> WEAKER_IF_HALVED = Set.of(
+            FaultKind.LOSS,
+            FaultKind.DUPLICATE,
+            FaultKind.REORDER,
+            FaultKind.DELAY,
+            FaultKind.SLOW_SYNC,
+            FaultKind.BIT_FLIP,
+            FaultKind.TRUNCATE,
+            FaultKind.CLOCK_JUMP);
+
     private Simplifications() {}
 
     /** Returns the variants, largest reduction first. */
@@ -29,59 +40,19 @@ final class Simplifications {
             case Target.All() -> Optional.of(new Target.Majority(0));
             case Target.Majority(int pick) -> Optional.of(new Target.Minority(pick));
             case Target.Minority(int pick) -> Optional.of(new Target.One(pick));
-            case Target.Leader _,
-                    Target.Follower _,
-                    Target.ControllerLeader _,
-                    Target.Coordinator _,
-                    Target.TransactionCoordinator _,
-                    Target.Broker _,
-                    Target.One _,
-                    Target.Client _ -> Optional.empty();
+            case Target.Role _, Target.Broker _, Target.One _, Target.Client _ -> Optional.empty();
         };
     }
 
     private static Optional<Fault> weaker(Fault fault) {
-        return switch (fault) {
-            case Fault.Loss(int percent) when percent > 1 -> Optional.of(new Fault.Loss(percent / 2));
-            case Fault.Duplicate(int percent) when percent > 1 -> Optional.of(new Fault.Duplicate(percent / 2));
-            case Fault.Reorder(int percent) when percent > 1 -> Optional.of(new Fault.Reorder(percent / 2));
-            case Fault.Delay(int delayMs, int jitterMs) when jitterMs > 0 -> Optional.of(new Fault.Delay(delayMs, 0));
-            case Fault.Delay(int delayMs, int jitterMs)
-            when delayMs > 1 -> Optional.of(new Fault.Delay(delayMs / 2, jitterMs));
-            case Fault.SlowSync(int delayMs) when delayMs > 1 -> Optional.of(new Fault.SlowSync(delayMs / 2));
-            case Fault.BitFlip(int flips) when flips > 1 -> Optional.of(new Fault.BitFlip(flips / 2));
-            case Fault.Truncate(int sizeBytes) when sizeBytes > 1 -> Optional.of(new Fault.Truncate(sizeBytes / 2));
-            case Fault.ClockJump(int jumpMs) when Math.abs(jumpMs) > 1 -> Optional.of(new Fault.ClockJump(jumpMs / 2));
-            case Fault.Loss _,
-                    Fault.Duplicate _,
-                    Fault.Reorder _,
-                    Fault.Delay _,
-                    Fault.SlowSync _,
-                    Fault.BitFlip _,
-                    Fault.Truncate _,
-                    Fault.ClockJump _,
-                    Fault.Kill _,
-                    Fault.Pause _,
-                    Fault.Restart _,
-                    Fault.RollingRestart _,
-                    Fault.Cut _,
-                    Fault.OneWayCut _,
-                    Fault.Bridge _,
-                    Fault.Isolate _,
-                    Fault.Bandwidth _,
-                    Fault.Reset _,
-                    Fault.PowerCut _,
-                    Fault.DiskFull _,
-                    Fault.DiskError _,
-                    Fault.SyncError _,
-                    Fault.LyingSync _,
-                    Fault.Operator _,
-                    Fault.BootstrapCrash _,
-                    Fault.Simulated _,
-                    Fault.ClockDrift _,
-                    Fault.MemoryLimit _,
-                    Fault.CpuLimit _,
-                    Fault.CrashClient _ -> Optional.empty();
-        };
+        if (fault.kind() == FaultKind.DELAY && fault.get(Parameter.JITTER_MS) > 0) {
+            return Optional.of(Fault.of(FaultKind.DELAY, fault.get(Parameter.DELAY_MS), 0));
+        }
+        if (!WEAKER_IF_HALVED.contains(fault.kind()) || fault.arguments().getFirst() / 2 == 0) {
+            return Optional.empty();
+        }
+        return Optional.of(new Fault(
+                fault.kind(),
+                fault.arguments().stream().map(argument -> argument / 2).toList()));
     }
 }

@@ -36,9 +36,17 @@ public final class SwarmPlan {
         switch (feature) {
             case WRONG_CLOCKS -> addWrongClocks(all.contains(Feature.MEMBERSHIP));
             case METADATA_CUTS ->
-                addInTurn(3_000, 9_000, () -> random.chance(0.6) ? new Fault.MetadataCut() : new Fault.ControllerCut());
+                addInTurn(
+                        3_000,
+                        9_000,
+                        () -> random.chance(0.6)
+                                ? Fault.of(FaultKind.METADATA_CUT)
+                                : Fault.of(FaultKind.CONTROLLER_CUT));
             case DELAYS ->
-                addInTurn(1_000, 4_000, () -> new Fault.Delay(random.between(200, 1_500), random.between(0, 500)));
+                addInTurn(
+                        1_000,
+                        4_000,
+                        () -> Fault.of(FaultKind.DELAY, random.between(200, 1_500), random.between(0, 500)));
             case OPERATOR_FAULTS -> {
                 addDrawn(0, FaultKind.BOOTSTRAP_CRASH);
                 for (int left = random.between(1, 2); left > 0; left--) {
@@ -49,7 +57,7 @@ public final class SwarmPlan {
             // Some properties cannot be checked after an undetectable rollback, so it comes late.
             case UNWITNESSED_ROLLBACK -> addDrawn(durationMs * 9 / 10, FaultKind.RESTORE_WITHOUT_WITNESS);
             case STRAY_COPY ->
-                add(anyTimeMs(), random.between(2_000, 5_000), new Fault.StrayCopy(), generator.single());
+                add(anyTimeMs(), random.between(2_000, 5_000), Fault.of(FaultKind.STRAY_COPY), generator.single());
             default -> {}
         }
     }
@@ -66,8 +74,11 @@ public final class SwarmPlan {
             // Log-uniform, so that seconds are as likely as months.
             int seconds = (int) StrictMath.pow(YEAR_SECONDS, random.nextDouble());
             boolean isCorrected = random.chance(0.75);
-            Fault fault = new Fault.WrongClock(
-                    random.chance(0.6) ? seconds : -seconds, atMs == 0 || random.chance(0.5), isCorrected);
+            Fault fault = Fault.of(
+                    FaultKind.WRONG_CLOCK,
+                    random.chance(0.6) ? seconds : -seconds,
+                    atMs == 0 || random.chance(0.5) ? 1 : 0,
+                    isCorrected ? 1 : 0);
             Target target = !controllersChange && random.chance(0.3)
                     ? new Target.Minority(random.between(0, 99))
                     : atMs == 0 ? new Target.One(random.between(0, 99)) : generator.single();

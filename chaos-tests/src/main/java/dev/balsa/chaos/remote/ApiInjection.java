@@ -1,9 +1,10 @@
 package dev.balsa.chaos.remote;
 
-import dev.balsa.chaos.nemesis.Healing;
 import dev.balsa.chaos.nemesis.Injection;
+import dev.balsa.chaos.net.Undo;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.Parameter;
 import dev.balsa.proto.fault.v1alpha1.ActiveFault;
 import dev.balsa.proto.fault.v1alpha1.DropMessages.Direction;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -38,7 +40,7 @@ public final class ApiInjection implements Injection {
     }
 
     @Override
-    public Healing inject(int id, Fault fault, long durationMs, List<Integer> brokers) throws IOException {
+    public Undo inject(int id, Fault fault, long durationMs, List<Integer> brokers) throws IOException {
         dev.balsa.proto.fault.v1alpha1.Fault message = message(fault);
         Map<Integer, Long> leases = new TreeMap<>();
         for (int broker : brokers) {
@@ -52,51 +54,33 @@ public final class ApiInjection implements Injection {
         return () -> heal(leases);
     }
 
+    /** An unreachable broker does not keep the others from being healed. */
     private void heal(Map<Integer, Long> leases) throws IOException {
-        for (Map.Entry<Integer, Long> lease : leases.entrySet()) {
-            try {
-                var _ = api.heal(lease.getKey(), List.of(lease.getValue()));
-            } catch (FaultApi.FaultApiException e) {
-                throw new IOException(
-                        "Failed to heal a fault; it may stay active until its lease expires: " + e.getMessage(), e);
-            }
+        List<FaultApi.FaultApiException> failures = FaultApi.onEach(leases.keySet(), broker -> {
+            var _ = api.heal(broker, List.of(Objects.requireNonNull(leases.get(broker))));
+        });
+        if (!failures.isEmpty()) {
+            throw new IOException(
+                    "Failed to heal a fault; it may stay active until its lease expires: "
+                            + failures.getFirst().getMessage(),
+                    failures.getFirst());
         }
     }
 
     private static dev.balsa.proto.fault.v1alpha1.Fault message(Fault fault) {
-        return switch (fault) {
-            case Fault.Pause() -> BrokerFaults.pause();
-            case Fault.Cut() -> BrokerFaults.dropMessages();
-            case Fault.OneWayCut(boolean isInbound) ->
-                BrokerFaults.dropMessages(100, isInbound ? Direction.DIRECTION_IN : Direction.DIRECTION_OUT, List.of());
-            case Fault.Loss(int percent) -> BrokerFaults.dropMessages(percent, Direction.DIRECTION_BOTH, List.of());
+        return switch (fault.kind()) {
+            case PAUSE -> BrokerFaults.pause();
+            case CUT -> BrokerFaults.dropMessages();
+            case ONE_WAY_CUT ->
+                BrokerFaults.dropMessages(
+                        100, fault.is(Parameter.INBOUND) ? Direction.DIRECTION_IN : Direction.DIRECTION_OUT, List.of());
+            case LOSS -> BrokerFaults.dropMessages(fault.get(Parameter.PERCENT), Direction.DIRECTION_BOTH, List.of());
             // Jitter would reorder messages, which the peer transport never does.
-            case Fault.Delay(int delayMs, int _) -> BrokerFaults.delayMessages(Duration.ofMillis(delayMs), List.of());
-            case Fault.SlowSync(int delayMs) -> BrokerFaults.delaySyncs(Duration.ofMillis(delayMs));
-            case Fault.DiskFull() -> BrokerFaults.fillDisk();
-            case Fault.ClockJump(int jumpMs) -> BrokerFaults.offsetClock(Duration.ofMillis(jumpMs));
-            case Fault.Kill _,
-                    Fault.Restart _,
-                    Fault.RollingRestart _,
-                    Fault.Bridge _,
-                    Fault.Isolate _,
-                    Fault.Duplicate _,
-                    Fault.Reorder _,
-                    Fault.Bandwidth _,
-                    Fault.Reset _,
-                    Fault.PowerCut _,
-                    Fault.DiskError _,
-                    Fault.SyncError _,
-                    Fault.LyingSync _,
-                    Fault.BitFlip _,
-                    Fault.Truncate _,
-                    Fault.Operator _,
-                    Fault.BootstrapCrash _,
-                    Fault.Simulated _,
-                    Fault.ClockDrift _,
-                    Fault.MemoryLimit _,
-                    Fault.CpuLimit _,
-                    Fault.CrashClient _ ->
+            case DELAY -> BrokerFaults.delayMessages(Duration.ofMillis(fault.get(Parameter.DELAY_MS)), List.of());
+            case SLOW_SYNC -> BrokerFaults.delaySyncs(Duration.ofMillis(fault.get(Parameter.DELAY_MS)));
+            case DISK_FULL -> BrokerFaults.fillDisk();
+            case CLOCK_JUMP -> BrokerFaults.offsetClock(Duration.ofMillis(fault.get(Parameter.JUMP_MS)));
+            default ->
                 throw new UnsupportedOperationException(
                         fault.kind().text() + " cannot be injected through the fault API");
         };

@@ -17,6 +17,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -63,7 +66,7 @@ public final class FaultApi implements AutoCloseable {
     }
 
     /** Thrown when a broker rejects a request or is unreachable. */
-    public static final class FaultApiException extends Exception {
+    public static final class FaultApiException extends IOException {
         private static final long serialVersionUID = 1L;
 
         private final String reason;
@@ -87,6 +90,24 @@ public final class FaultApi implements AutoCloseable {
     /** Returns the broker ids in ascending order. */
     public List<Integer> brokers() {
         return List.copyOf(endpoints.keySet());
+    }
+
+    /** Requests to one broker. */
+    public interface BrokerAction {
+        void on(int broker) throws FaultApiException;
+    }
+
+    /** Runs an action on every broker, also after it has failed on one, and returns the failures. */
+    public static List<FaultApiException> onEach(Collection<Integer> brokers, BrokerAction action) {
+        List<FaultApiException> failures = new ArrayList<>();
+        for (int broker : brokers) {
+            try {
+                action.on(broker);
+            } catch (FaultApiException e) {
+                failures.add(e);
+            }
+        }
+        return failures;
     }
 
     /** @param leaseMs time until the fault expires */

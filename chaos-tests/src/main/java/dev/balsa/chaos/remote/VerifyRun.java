@@ -1,7 +1,6 @@
 package dev.balsa.chaos.remote;
 
-import dev.balsa.chaos.history.HistoryEvent;
-import dev.balsa.chaos.history.HistoryEvent.Phase;
+import dev.balsa.chaos.cluster.ClusterHealth;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.nemesis.Nemesis;
@@ -10,9 +9,11 @@ import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
+import dev.balsa.chaos.run.Phases;
 import dev.balsa.chaos.workload.Bootstrap;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
+import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.UnsupportedVersionException;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -27,8 +28,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -38,10 +39,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VerifyRun {
     private static final int MAX_REPLICAS = 3;
-    private static final long HEAL_TIMEOUT_MS = 60_000;
-    private static final long READ_TIMEOUT_MS = 60_000;
-    /** Duration of traffic after healing, to detect partitions that do not recover. */
-    private static final long POST_HEAL_MS = 5_000;
 
     private final VerifyOptions options;
     private final Consumer<String> progress;
@@ -120,21 +117,23 @@ public final class VerifyRun {
             try (Load load = new Load(
                     loads(admin, alive),
                     new Bootstrap(endpoints(cluster), options.client()),
-                    history,
-                    options.topic(),
-                    options.partitions(),
-                    options.sendsPerSecond(),
-                    options.group())) {
-                begin(history, Phase.QUIET, "traffic without faults");
-                load.start();
-                PlanTime.elapse(options.quietMs());
+                    "",
+                    WorkloadContext.of(history, options.topic(), options.partitions(), options.group()),
+                    List.of(),
+                    options.sendsPerSecond())) {
+                Phases phases = new Phases(history, load, progress);
+                phases.quiet(options.quietMs());
                 if (plan == null) {
                     PlanTime.elapse(options.faultsMs());
                 } else {
-                    faults(api, plan, history, load);
-                    PlanTime.elapse(POST_HEAL_MS);
+                    Nemesis nemesis = new Nemesis(
+                            api.brokers(), this::shortTimeoutAdmin, new ApiInjection(api), history, load::crash);
+                    phases.faults(nemesis, plan, () -> false, () -> {});
                 }
-                end(admin, cluster, history, load);
+                // The cluster has to be only as healthy as it was before the run.
+                Predicate<ClusterDescription> isRecovered = now -> now.isHealthy()
+                        || (!cluster.isHealthy() && now.leaderless().isEmpty());
+                phases.finish(() -> ClusterHealth.await(admin, Phases.HEAL_TIMEOUT, isRecovered, () -> {}), () -> {});
             }
             cleanUp.announce();
         }
@@ -166,63 +165,10 @@ public final class VerifyRun {
                         .toList());
     }
 
-    private void faults(FaultApi api, Plan plan, HistoryWriter history, Load load)
-            throws IOException, InterruptedException {
-        try (Nemesis nemesis =
-                new Nemesis(api.brokers(), this::shortTimeoutAdmin, new ApiInjection(api), history, load::crash)) {
-            nemesis.resolveTargets(plan);
-            begin(history, Phase.FAULTS, plan.faults().size() + " faults in " + options.faultsMs() / 1_000 + " s");
-            int injected = nemesis.run(plan);
-            begin(history, Phase.HEALED, injected + " were injected; all faults are healed");
-        }
-    }
-
     private BalsaAdmin shortTimeoutAdmin() {
         Map<String, String> client = new HashMap<>(options.client());
         client.put("request.timeout.ms", "2000");
         client.put("default.api.timeout.ms", "2000");
         return new BalsaAdmin(client);
-    }
-
-    /**
-     * Runs the final read. If the cluster does not recover, the history ends with the cause, for the checker to report.
-     */
-    private void end(BalsaAdmin admin, ClusterDescription before, HistoryWriter history, Load load)
-            throws InterruptedException {
-        try {
-            awaitHealth(admin, before);
-            load.stop();
-            begin(history, Phase.FINAL_READ, "reading everything");
-            load.readAll(READ_TIMEOUT_MS);
-            begin(history, Phase.END, "done");
-        } catch (IOException e) {
-            history.event(new HistoryEvent.Note(String.valueOf(e.getMessage()), null));
-            progress.accept(String.valueOf(e.getMessage()));
-        }
-    }
-
-    /** Waits until the cluster is as healthy as it was before the run. */
-    private static void awaitHealth(BalsaAdmin admin, ClusterDescription before)
-            throws IOException, InterruptedException {
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(HEAL_TIMEOUT_MS);
-        String last = "no response";
-        while (System.nanoTime() - deadlineNanos < 0) {
-            try {
-                ClusterDescription now = admin.describeCluster();
-                if (now.isHealthy() || (!before.isHealthy() && now.leaderless().isEmpty())) {
-                    return;
-                }
-                last = now.toString();
-            } catch (BalsaException e) {
-                last = String.valueOf(e.getMessage());
-            }
-            PlanTime.elapse(100);
-        }
-        throw new IOException("The cluster did not become healthy within " + HEAL_TIMEOUT_MS + " ms: " + last);
-    }
-
-    private void begin(HistoryWriter history, Phase phase, String message) {
-        history.event(new HistoryEvent.PhaseBegan(phase));
-        progress.accept(message);
     }
 }

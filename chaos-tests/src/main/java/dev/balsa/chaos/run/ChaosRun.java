@@ -1,26 +1,27 @@
 package dev.balsa.chaos.run;
 
 import dev.balsa.chaos.history.HistoryEvent;
-import dev.balsa.chaos.history.HistoryEvent.Phase;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.lab.ElectionWatch;
 import dev.balsa.chaos.lab.LabCluster;
 import dev.balsa.chaos.nemesis.BootstrapCrashes;
 import dev.balsa.chaos.nemesis.Nemesis;
-import dev.balsa.chaos.nemesis.PlanTime;
 import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.workload.Bootstrap;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
+import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.NewTopic;
 import dev.balsa.client.admin.ReplicaDescription;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
@@ -33,24 +34,12 @@ import java.util.function.Consumer;
  */
 public final class ChaosRun {
     private static final int REPLICAS = 3;
-    private static final long START_TIMEOUT_MS = 60_000;
-    private static final long HEAL_TIMEOUT_MS = 60_000;
-    private static final long READ_TIMEOUT_MS = 60_000;
-    /** Duration of traffic after healing, to detect partitions that do not recover. */
-    private static final long RECOVERY_TRAFFIC_MS = 5_000;
-
-    /** Allows for several rebalances that each wait for a session to expire. */
-    private static final long KAFKA_PROGRESS_TIMEOUT_MS = 120_000;
-
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     /**
      * The time that Kafka's producer may need to return to a recovered broker: a request timeout, a connection timeout,
      * and the backoffs for reconnecting, metadata and retries.
      */
     private static final int KAFKA_RECOVERY_MS = 10_000;
-
-    private interface Step {
-        void run() throws IOException, InterruptedException;
-    }
 
     private final RunOptions options;
     private final BooleanSupplier shouldStop;
@@ -113,56 +102,26 @@ public final class ChaosRun {
             cluster.enableKafkaListeners();
         }
         BootstrapCrashes.start(cluster, options.plan(), history);
-        cluster.awaitHealth(START_TIMEOUT_MS);
+        cluster.awaitHealth(START_TIMEOUT);
         try (ElectionWatch elections = new ElectionWatch(history, cluster.hosts(), createTopics(cluster));
                 Load load = new Load(
                         options.loads(),
                         new Bootstrap(cluster.bootstrap(), cluster.workloadSecurity()),
                         cluster.kafkaBootstrap(),
-                        history,
-                        RunOptions.TOPIC,
-                        options.partitions(),
+                        WorkloadContext.of(history, RunOptions.TOPIC, options.partitions(), RunOptions.GROUP),
                         options.idlePartitions(),
-                        options.sendsPerSecond(),
-                        RunOptions.GROUP)) {
-            begin(history, Phase.QUIET, "traffic without faults");
-            if (PlanGenerator.kindsOf(options.plan()).contains(FaultKind.CLOCK_JUMP)) {
+                        options.sendsPerSecond())) {
+            Plan plan = options.plan();
+            if (PlanGenerator.kindsOf(plan).contains(FaultKind.CLOCK_JUMP)) {
                 load.expectClockJumps();
             }
-            load.start();
-            PlanTime.elapse(options.quietMs());
-            load.awaitKafkaProgress(KAFKA_PROGRESS_TIMEOUT_MS);
-            injectFaults(cluster, history, load);
-            if (shouldStop.getAsBoolean()) {
-                progress.accept("stopping early");
-                return;
+            Phases phases = new Phases(history, load, progress);
+            phases.quiet(options.quietMs());
+            Nemesis nemesis = new Nemesis(cluster, history, plan.seed(), RunOptions.TOPIC, load::crash);
+            // Recovery time excludes JVM startup, which depends on how much CPU the workload leaves.
+            if (phases.faults(nemesis, plan, shouldStop, cluster::awaitStarted)) {
+                phases.finish(() -> cluster.awaitHealth(Phases.HEAL_TIMEOUT), elections::poll);
             }
-            PlanTime.elapse(RECOVERY_TRAFFIC_MS);
-            boolean hasResumed = attempt(history, () -> load.awaitKafkaProgress(KAFKA_PROGRESS_TIMEOUT_MS));
-            boolean isRead = attempt(history, () -> finalRead(cluster, history, load));
-            elections.poll();
-            if (hasResumed && isRead) {
-                begin(history, Phase.END, "done");
-            }
-        }
-    }
-
-    private void finalRead(LabCluster cluster, HistoryWriter history, Load load) throws IOException {
-        cluster.awaitHealth(HEAL_TIMEOUT_MS);
-        load.stop();
-        begin(history, Phase.FINAL_READ, "reading everything");
-        load.readAll(READ_TIMEOUT_MS);
-    }
-
-    /** Runs a step that needs a recovered cluster. If it fails, records the cause in the history and returns false. */
-    private boolean attempt(HistoryWriter history, Step step) throws InterruptedException {
-        try {
-            step.run();
-            return true;
-        } catch (IOException e) {
-            history.event(new HistoryEvent.Note(String.valueOf(e.getMessage()), null));
-            progress.accept(String.valueOf(e.getMessage()));
-            return false;
         }
     }
 
@@ -181,7 +140,7 @@ public final class ChaosRun {
     private Map<Long, String> createTopic(LabCluster cluster, String topic, int partitions) {
         int brokers = options.lab().brokers();
         Map<Long, String> names = new HashMap<>();
-        try (BalsaAdmin admin = cluster.admin(START_TIMEOUT_MS)) {
+        try (BalsaAdmin admin = cluster.admin(START_TIMEOUT.toMillis())) {
             admin.createTopic(new NewTopic(topic, partitions, Math.min(REPLICAS, brokers)));
             for (int broker = 1; broker <= brokers; broker++) {
                 for (ReplicaDescription replica : admin.listReplicas(cluster.endpoint(broker), topic)) {
@@ -190,28 +149,5 @@ public final class ChaosRun {
             }
         }
         return names;
-    }
-
-    private void injectFaults(LabCluster cluster, HistoryWriter history, Load load)
-            throws IOException, InterruptedException {
-        try (Nemesis nemesis = new Nemesis(cluster, history, options.plan().seed(), RunOptions.TOPIC, load::crash)) {
-            nemesis.resolveTargets(options.plan());
-            begin(
-                    history,
-                    Phase.FAULTS,
-                    options.plan().faults().size() + " faults in "
-                            + options.plan().durationMs() / 1_000 + " s");
-            int injected = nemesis.run(options.plan(), shouldStop);
-            if (!shouldStop.getAsBoolean()) {
-                // Recovery time excludes JVM startup, which depends on how much CPU the workload leaves.
-                cluster.awaitStarted();
-                begin(history, Phase.HEALED, injected + " faults injected and healed");
-            }
-        }
-    }
-
-    private void begin(HistoryWriter history, Phase phase, String message) {
-        history.event(new HistoryEvent.PhaseBegan(phase));
-        progress.accept(message);
     }
 }

@@ -9,7 +9,6 @@ import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.chaos.plan.Plan;
-import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
 import java.io.IOException;
@@ -229,9 +228,7 @@ final class SampleRun {
 
     private void fault(PlannedFault planned) throws IOException {
         List<Integer> brokers = brokers(planned.target());
-        String fault = PlanText.fault(planned.fault());
-        String target = PlanText.target(planned.target());
-        write(new HistoryEvent.Fault(planned.id(), FaultPhase.BEGIN, fault, target, brokers));
+        write(planned.event(FaultPhase.BEGIN, brokers));
         for (int broker : brokers) {
             write(new HistoryEvent.BrokerExited(broker, 137, true));
         }
@@ -244,9 +241,7 @@ final class SampleRun {
                 scheduleAtNs(untilNs, () -> elected(partition, next));
             }
         }
-        scheduleAtNs(
-                nowNs + planned.durationMs() * NS_PER_MS,
-                () -> write(new HistoryEvent.Fault(planned.id(), FaultPhase.HEAL, fault, target, brokers)));
+        scheduleAtNs(nowNs + planned.durationMs() * NS_PER_MS, () -> write(planned.event(FaultPhase.HEAL, brokers)));
     }
 
     private void elected(Partition partition, int broker) throws IOException {
@@ -265,13 +260,7 @@ final class SampleRun {
             case Target.All() -> List.of(1, 2, 3);
             case Target.Majority(int pick) -> List.of(1 + pick % 3, 1 + (pick + 1) % 3);
             case Target.Broker(int id) -> List.of(1 + id % 3);
-            case Target.Follower _,
-                    Target.ControllerLeader _,
-                    Target.Coordinator _,
-                    Target.TransactionCoordinator _,
-                    Target.One _,
-                    Target.Minority _,
-                    Target.Client _ -> List.of(1 + random.nextInt(3));
+            case Target.Role _, Target.One _, Target.Minority _, Target.Client _ -> List.of(1 + random.nextInt(3));
         };
     }
 

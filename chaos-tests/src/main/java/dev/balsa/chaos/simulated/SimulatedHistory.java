@@ -62,16 +62,6 @@ final class SimulatedHistory implements History, HistoryRecorder {
         if (response instanceof Response.Sent && request instanceof Request.Send send) {
             acknowledged += send.values().length;
         }
-        event(new HistoryEvent.Succeeded(process, operation, request.function(), response));
-    }
-
-    @Override
-    public void rejected(int process, long operation, Request request, String error) {
-        event(new HistoryEvent.Rejected(process, operation, request.function(), error));
-    }
-
-    @Override
-    public void unknown(int process, long operation, Request request, String error) {
-        event(new HistoryEvent.Unknown(process, operation, request.function(), error));
+        HistoryRecorder.super.succeeded(process, operation, request, response);
     }
 }

@@ -1,12 +1,11 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryEvent.FaultPhase;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.OperatorScript;
+import dev.balsa.chaos.plan.Parameter;
 import dev.balsa.chaos.plan.Plan;
-import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
 import dev.balsa.simulation.engine.InvariantViolation;
@@ -77,13 +76,14 @@ final class SimulatedInjector {
     void bootstrap(Plan plan) {
         for (PlannedFault planned : plan.duringBootstrap()) {
             List<Integer> brokers = brokers(planned.target());
-            note(planned, FaultPhase.BEGIN, brokers);
+            history.event(planned.event(FaultPhase.BEGIN, brokers));
             inject(planned, brokers).run();
-            note(planned, FaultPhase.HEAL, brokers);
+            history.event(planned.event(FaultPhase.HEAL, brokers));
         }
         for (PlannedFault planned : plan.underLoad()) {
-            if (planned.fault() instanceof Fault.WrongClock clock && clock.atBoot() && planned.atMs() == 0) {
-                brokers(planned.target()).forEach(broker -> machine(broker).setClockError(1_000L * clock.seconds()));
+            Fault fault = planned.fault();
+            if (fault.kind() == FaultKind.WRONG_CLOCK && fault.is(Parameter.AT_BOOT) && planned.atMs() == 0) {
+                brokers(planned.target()).forEach(broker -> machine(broker).setClockError(errorMs(fault)));
             }
         }
         supervisor.startAll();
@@ -142,21 +142,21 @@ final class SimulatedInjector {
     private void begin(PlannedFault planned, Runnable whenHealed) {
         List<Integer> targets = brokers(planned.target());
         OperatorScript script =
-                planned.fault() instanceof Fault.Operator ? OperatorScript.of(planned, targets, machines.size()) : null;
+                planned.fault().isScripted() ? OperatorScript.of(planned, targets, machines.size()) : null;
         List<Integer> brokers = script == null ? targets : script.affectedBrokers();
         activeFaults++;
         begunFaults++;
-        note(planned, FaultPhase.BEGIN, brokers);
+        history.event(planned.event(FaultPhase.BEGIN, brokers));
         Runnable healed = () -> {
             activeFaults--;
-            note(planned, FaultPhase.HEAL, brokers);
+            history.event(planned.event(FaultPhase.HEAL, brokers));
             whenHealed.run();
         };
         if (script != null) {
             operator.execute(script.steps(), healed);
             return;
         }
-        if (planned.fault() instanceof Fault.StrayCopy) {
+        if (planned.fault().kind() == FaultKind.STRAY_COPY) {
             new StrayCopy(context, machines, machine(brokers.getFirst())).run(planned.durationMs(), healed);
             return;
         }
@@ -167,41 +167,26 @@ final class SimulatedInjector {
         });
     }
 
-    private void note(PlannedFault planned, FaultPhase phase, List<Integer> brokers) {
-        history.event(new HistoryEvent.Fault(
-                planned.id(), phase, PlanText.fault(planned.fault()), PlanText.target(planned.target()), brokers));
-    }
-
     // ---- targets ----
 
     private List<Integer> brokers(Target target) {
+        return target.resolve(context.brokers(), this::holder);
+    }
+
+    private int holder(Target.Role role) {
         int all = machines.size();
-        return switch (target) {
-            case Target.Leader(String partition) -> List.of(known(watcher.leader(partition)));
+        return switch (role) {
+            case Target.Leader(String partition) -> known(watcher.leader(partition));
             case Target.Follower(String partition, int pick) ->
-                List.of(1 + (known(watcher.leader(partition)) + pick % (all - 1)) % all);
-            case Target.ControllerLeader() -> List.of(known(watcher.controller()));
-            case Target.Coordinator _ -> List.of(known(watcher.coordinator()));
-            case Target.TransactionCoordinator(String id) -> List.of(known(watcher.transactionCoordinator(id)));
-            case Target.Broker(int id) -> List.of(id);
-            case Target.One(int pick) -> some(pick, 1);
-            case Target.Minority(int pick) -> some(pick, Math.max(1, (all - 1) / 2));
-            case Target.Majority(int pick) -> some(pick, (all - 1) / 2 + 1);
-            case Target.All() -> some(0, all);
-            case Target.Client _ -> List.of();
+                1 + (known(watcher.leader(partition)) + pick % (all - 1)) % all;
+            case Target.ControllerLeader() -> known(watcher.controller());
+            case Target.Coordinator _ -> known(watcher.coordinator());
+            case Target.TransactionCoordinator(String id) -> known(watcher.transactionCoordinator(id));
         };
     }
 
     private static int known(int broker) {
         return Math.max(1, broker);
-    }
-
-    private List<Integer> some(int pick, int count) {
-        List<Integer> chosen = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            chosen.add(1 + (pick + i) % machines.size());
-        }
-        return chosen;
     }
 
     private SimulatedMachine machine(int broker) {
@@ -212,100 +197,82 @@ final class SimulatedInjector {
 
     /** Injects a fault and returns the action that heals it. */
     private Runnable inject(PlannedFault planned, List<Integer> brokers) {
-        return switch (planned.fault()) {
-            case Fault.Kill _ -> stop(brokers, SimulatedMachine::kill);
-            case Fault.PowerCut _ -> stop(brokers, SimulatedMachine::cutPower);
-            case Fault.Pause _ -> pause(brokers);
-            case Fault.Cut _ -> cut(between(brokers, others(brokers), true, true));
-            case Fault.OneWayCut(boolean isInbound) -> cut(between(brokers, others(brokers), !isInbound, isInbound));
-            case Fault.Bridge _ -> cut(halves(others(brokers)));
-            case Fault.Isolate _ -> cut(isolation(brokers));
-            case Fault.Loss(int percent) -> degrade(brokers, new SimulatedLink.Degradation(0, 0, percent, 0));
-            case Fault.Delay(int delayMs, int jitterMs) ->
-                degrade(brokers, new SimulatedLink.Degradation(delayMs, jitterMs, 0, 0));
-            case Fault.Reorder(int percent) -> degrade(brokers, new SimulatedLink.Degradation(0, 0, 0, percent));
-            case Fault.Reset _ -> {
-                brokers.forEach(network::reset);
-                yield () -> {};
-            }
-            case Fault.SlowSync(int delayMs) -> {
-                brokers.forEach(broker -> machine(broker).slowSyncs(delayMs));
-                yield () -> brokers.forEach(broker -> machine(broker).slowSyncs(0));
-            }
-            case Fault.ClockJump(int jumpMs) -> {
-                brokers.forEach(broker -> machine(broker).jumpWallClock(jumpMs));
-                yield () -> brokers.forEach(broker -> machine(broker).jumpWallClock(-jumpMs));
-            }
-            case Fault.LyingSync _ -> {
-                brokers.forEach(broker -> machine(broker).lieAboutSyncs());
-                yield () -> {};
-            }
-            case Fault.CrashClient _ -> {
+        Fault fault = planned.fault();
+        return switch (fault.kind()) {
+            case KILL -> stop(brokers, SimulatedMachine::kill);
+            case POWER_CUT -> stop(brokers, SimulatedMachine::cutPower);
+            case PAUSE -> forEach(brokers, supervisor::pause, supervisor::resume);
+            case CUT -> cut(between(brokers, others(brokers), true, true));
+            case ONE_WAY_CUT ->
+                cut(between(brokers, others(brokers), !fault.is(Parameter.INBOUND), fault.is(Parameter.INBOUND)));
+            case BRIDGE -> cut(halves(others(brokers)));
+            case ISOLATE -> cut(isolation(brokers));
+            case LOSS -> degrade(brokers, new SimulatedLink.Degradation(0, 0, fault.get(Parameter.PERCENT), 0));
+            case DELAY ->
+                degrade(
+                        brokers,
+                        new SimulatedLink.Degradation(
+                                fault.get(Parameter.DELAY_MS), fault.get(Parameter.JITTER_MS), 0, 0));
+            case REORDER -> degrade(brokers, new SimulatedLink.Degradation(0, 0, 0, fault.get(Parameter.PERCENT)));
+            case RESET -> forEach(brokers, network::reset, _ -> {});
+            case SLOW_SYNC ->
+                forEach(
+                        brokers,
+                        broker -> machine(broker).slowSyncs(fault.get(Parameter.DELAY_MS)),
+                        broker -> machine(broker).slowSyncs(0));
+            case CLOCK_JUMP ->
+                forEach(
+                        brokers,
+                        broker -> machine(broker).jumpWallClock(fault.get(Parameter.JUMP_MS)),
+                        broker -> machine(broker).jumpWallClock(-fault.get(Parameter.JUMP_MS)));
+            case LYING_SYNC -> forEach(brokers, broker -> machine(broker).lieAboutSyncs(), _ -> {});
+            case CRASH_CLIENT -> {
                 workload.crash(planned.target() instanceof Target.Client(int pick) ? pick : 0);
                 yield () -> {};
             }
-            case Fault.BootstrapCrash(int step) -> {
-                brokers.forEach(broker -> supervisor.crashDuringStartup(broker, step));
-                yield () -> {};
-            }
-            case Fault.WrongClock clock -> setWrongClocks(brokers, clock);
-            case Fault.MetadataCut _ -> {
-                brokers.forEach(network::cutMetadata);
-                yield () -> brokers.forEach(network::healMetadata);
-            }
-            case Fault.ControllerCut _ -> {
+            case BOOTSTRAP_CRASH ->
+                forEach(brokers, broker -> supervisor.crashDuringStartup(broker, fault.get(Parameter.STEP)), _ -> {});
+            case WRONG_CLOCK -> setWrongClocks(brokers, fault);
+            case METADATA_CUT -> forEach(brokers, network::cutMetadata, network::healMetadata);
+            case CONTROLLER_CUT -> {
                 int controller = known(watcher.controller());
                 int other = brokers.contains(controller) ? controller % machines.size() + 1 : controller;
                 yield cut(between(brokers, List.of(other), true, true));
             }
-            case Fault.Operator _, Fault.StrayCopy _ ->
-                throw new IllegalArgumentException("operator faults run as scripts");
-            case Fault.Restart _,
-                    Fault.RollingRestart _,
-                    Fault.Duplicate _,
-                    Fault.Bandwidth _,
-                    Fault.DiskFull _,
-                    Fault.DiskError _,
-                    Fault.SyncError _,
-                    Fault.BitFlip _,
-                    Fault.Truncate _,
-                    Fault.ClockDrift _,
-                    Fault.MemoryLimit _,
-                    Fault.CpuLimit _ ->
-                throw new InvariantViolation(
-                        "plan", planned.fault().kind().text() + " is not possible in a simulated cluster");
+            default ->
+                throw new InvariantViolation("plan", fault.kind().text() + " is not possible in a simulated cluster");
         };
     }
 
-    private Runnable setWrongClocks(List<Integer> brokers, Fault.WrongClock clock) {
+    private static <T> Runnable forEach(List<T> targets, Consumer<T> inject, Consumer<T> heal) {
+        targets.forEach(inject);
+        return () -> targets.forEach(heal);
+    }
+
+    private static long errorMs(Fault wrongClock) {
+        return 1_000L * wrongClock.get(Parameter.ERROR_SECONDS);
+    }
+
+    private Runnable setWrongClocks(List<Integer> brokers, Fault clock) {
         for (int broker : brokers) {
-            if (clock.atBoot() && !machine(broker).hasWrongClock()) {
+            if (clock.is(Parameter.AT_BOOT) && !machine(broker).hasWrongClock()) {
                 world.queue().in(REBOOT_US, stop(List.of(broker), SimulatedMachine::kill));
             }
-            machine(broker).setClockError(1_000L * clock.seconds());
+            machine(broker).setClockError(errorMs(clock));
         }
-        return clock.isCorrected()
+        return clock.is(Parameter.CORRECTED)
                 ? () -> brokers.forEach(broker -> machine(broker).setClockError(0))
                 : () -> {};
     }
 
     private Runnable stop(List<Integer> brokers, Consumer<SimulatedMachine> how) {
-        brokers.forEach(broker -> supervisor.stop(broker, how));
-        return () -> brokers.forEach(supervisor::release);
-    }
-
-    private Runnable pause(List<Integer> brokers) {
-        brokers.forEach(supervisor::pause);
-        return () -> brokers.forEach(supervisor::resume);
+        return forEach(brokers, broker -> supervisor.stop(broker, how), supervisor::release);
     }
 
     private record Route(int from, int to) {}
 
     private List<Integer> others(List<Integer> brokers) {
-        return machines.stream()
-                .map(SimulatedMachine::id)
-                .filter(id -> !brokers.contains(id))
-                .toList();
+        return context.brokers().stream().filter(id -> !brokers.contains(id)).toList();
     }
 
     private static List<Route> between(List<Integer> some, List<Integer> others, boolean out, boolean in) {
@@ -329,9 +296,7 @@ final class SimulatedInjector {
     }
 
     private List<Route> isolation(List<Integer> brokers) {
-        List<Integer> allHosts = new ArrayList<>(others(brokers));
-        allHosts.addAll(workload.hosts());
-        List<Route> routes = between(brokers, allHosts, true, true);
+        List<Route> routes = externalRoutes(brokers);
         for (int i = 0; i < brokers.size(); i++) {
             routes.addAll(between(brokers.subList(i, i + 1), brokers.subList(i + 1, brokers.size()), true, true));
         }
@@ -344,11 +309,16 @@ final class SimulatedInjector {
     }
 
     private Runnable degrade(List<Integer> brokers, SimulatedLink.Degradation degradation) {
+        return forEach(
+                externalRoutes(brokers),
+                route -> network.link(route.from(), route.to()).add(degradation),
+                route -> network.link(route.from(), route.to()).remove(degradation));
+    }
+
+    /** Returns the routes between these brokers and all other brokers and clients. */
+    private List<Route> externalRoutes(List<Integer> brokers) {
         List<Integer> allHosts = new ArrayList<>(others(brokers));
         allHosts.addAll(workload.hosts());
-        List<Route> routes = between(brokers, allHosts, true, true);
-        routes.forEach(route -> network.link(route.from(), route.to()).add(degradation));
-        return () ->
-                routes.forEach(route -> network.link(route.from(), route.to()).remove(degradation));
+        return between(brokers, allHosts, true, true);
     }
 }

@@ -15,11 +15,13 @@ import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.plan.SwarmPlan;
+import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.CompactionLoad;
 import dev.balsa.chaos.workload.FinalCommittedReader;
 import dev.balsa.chaos.workload.FinalKeyReader;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.chaos.workload.RawClient;
+import dev.balsa.chaos.workload.Topics;
 import dev.balsa.chaos.workload.TransactionLoad;
 import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.client.TopicPartition;
@@ -37,6 +39,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -77,6 +80,12 @@ public final class SimulatedRun {
     private static final long GAP_MAX_MS = 2_500;
     private static final long PERIOD_MS = 8_000;
 
+    /**
+     * No more members than partitions, so that a rejoining member takes a partition from another, which then sends
+     * stale commits.
+     */
+    private static final Topics.Group MEMBERS = new Topics.Group(GROUP, PARTITIONS, 3_000);
+
     private final long seed;
     private final Set<Feature> features;
     private final boolean isSwarm;
@@ -100,7 +109,8 @@ public final class SimulatedRun {
     private final SimulatedAdmin admin;
     private final SimulatedInjector injector;
     private final @Nullable SimulatedMembership membership;
-    private final @Nullable CompactionLoad compaction;
+    private final boolean hasCompaction;
+    private final Topics topics;
     private final @Nullable RetentionLoad retention;
     private final ServiceOracle services;
     private final ClassicGroupOracle classicOracle = new ClassicGroupOracle();
@@ -129,13 +139,15 @@ public final class SimulatedRun {
                 WorkloadContext.of(history, TOPIC, isIdle ? IDLE_PARTITIONS : PARTITIONS, GROUP),
                 machines.stream().map(SimulatedMachine::id).toList(),
                 options.operatorFaults() > 0 || options.membership() ? OPERATOR_SLOWDOWN : 1);
-        workload = new SimulatedWorkload(context);
-        compaction = features.contains(Feature.COMPACTION) ? new CompactionLoad(context.workload()) : null;
+
+        hasCompaction = features.contains(Feature.COMPACTION);
+        topics = topics(context.workload(), features, isSwarm);
+        workload = new SimulatedWorkload(context, topics);
         retention = hasRetention(features) ? new RetentionLoad(context, machines, features) : null;
         if (isSwarm && world.random("balance").chance(0.5)) {
             machines.forEach(machine -> machine.addOptions(Map.of("leader.rebalance.delay.ms", "2000")));
         }
-        if (compaction != null || retention != null) {
+        if (hasCompaction || retention != null) {
             machines.forEach(machine -> machine.addOptions(CompactionLoad.BROKER_OPTIONS));
         }
         adminProcess = context.newProcess();
@@ -192,6 +204,21 @@ public final class SimulatedRun {
         return options.operatorFaults() > 0
                 ? OperatorPlan.generate(seed, ordinary, options.operatorFaults())
                 : PlanGenerator.generate(seed, ordinary);
+    }
+
+    private static Topics topics(WorkloadContext main, Set<Feature> features, boolean isSwarm) {
+        List<WorkloadContext> moved = new ArrayList<>(retentionTopics(main, features));
+        moved.add(main);
+        WorkloadContext idle = isSwarm ? main.withTopic(TOPIC + "-idle", SWARM_IDLE_PARTITIONS) : main;
+        return new Topics(main, idle, moved, new CompactionLoad(main), MEMBERS);
+    }
+
+    private static List<WorkloadContext> retentionTopics(WorkloadContext main, Set<Feature> features) {
+        return hasRetention(features)
+                ? RetentionLoad.TOPICS.stream()
+                        .map(name -> main.withTopic(name, 1))
+                        .toList()
+                : List.of();
     }
 
     private static boolean hasRetention(Set<Feature> features) {
@@ -282,7 +309,8 @@ public final class SimulatedRun {
             admin.onHealthy(services::onHealthy);
         }
         if (retention != null) {
-            retentionTopics().forEach(topic -> create(topic, retention.initialConfigs(topic.topic())));
+            retentionTopics(context.workload(), features)
+                    .forEach(topic -> create(topic, retention.initialConfigs(topic.topic())));
         }
         await("the crashes during bootstrap are over", SETUP_MS, injector::isIdle);
         adminProcess.start(admin, admin::pauseMs);
@@ -300,39 +328,25 @@ public final class SimulatedRun {
     /** Returns the topics whose records the history lists. */
     private List<WorkloadContext> checkedTopics() {
         return isSwarm && features.contains(Feature.IDLE)
-                ? List.of(context.workload(), idleTopic())
+                ? List.of(context.workload(), topics.idle())
                 : List.of(context.workload());
-    }
-
-    private WorkloadContext idleTopic() {
-        return context.workload().withTopic(TOPIC + "-idle", SWARM_IDLE_PARTITIONS);
-    }
-
-    private List<WorkloadContext> retentionTopics() {
-        return retention == null
-                ? List.of()
-                : RetentionLoad.TOPICS.stream()
-                        .map(name -> context.workload().withTopic(name, 1))
-                        .toList();
     }
 
     private void runPhases() {
         phase(Phase.QUIET);
         watcherProcess.start(watcher, () -> WATCH_PAUSE_MS * (isSwarm ? 4 : Math.ceilDiv(context.slowdown(), 2)));
         if (isSwarm) {
-            List<WorkloadContext> moved = new ArrayList<>(retentionTopics());
-            moved.add(context.workload());
-            workload.startSwarm(features, compaction, idleTopic(), moved);
+            workload.startSwarm(features);
         } else if (hasTransactions) {
             workload.startTransactions();
-        } else if (compaction != null) {
-            workload.startCompaction(compaction);
+        } else if (hasCompaction) {
+            workload.startCompaction();
         } else if (isIdle) {
             awaitQuiescence();
             workload.startIdle();
         } else {
             // Not in the three-broker runs, whose seeds the mutants are tuned to.
-            workload.start(machines.size() > REPLICAS && membership == null);
+            workload.startRaw(machines.size() > REPLICAS && membership == null);
         }
         if (membership != null) {
             membership.start();
@@ -383,11 +397,7 @@ public final class SimulatedRun {
                 .flatMap(topic -> topic.partitions().stream())
                 .toList();
         for (TopicPartition partition : partitions) {
-            SimulatedClientProcess process = context.newProcess();
-            FinalReader reader = new FinalReader(process, context.workload(), partition);
-            // Joins no workload, since its operation count depends only on how much was written.
-            process.start(reader, () -> 1);
-            readers.add(reader);
+            readers.add(startFinalRead(process -> new FinalReader(process, context.workload(), partition)));
         }
         await(
                 "the final read is complete",
@@ -403,21 +413,17 @@ public final class SimulatedRun {
                     retention::hasEverythingExpired);
         }
         if (hasTransactions) {
-            SimulatedClientProcess process = context.newProcess();
-            FinalCommittedReader reader =
-                    new FinalCommittedReader(process, context.workload().withPartitions(partitions));
-            process.start(reader, () -> 1);
+            FinalCommittedReader reader = startFinalRead(process ->
+                    new FinalCommittedReader(process, context.workload().withPartitions(partitions)));
             await("the final read with read_committed is complete", FINAL_READ_MS, reader::isDone);
         }
-        if (compaction != null) {
+        if (hasCompaction) {
             List<FinalKeyReader> keyReaders =
-                    compaction.finalReaders(PlanGenerator.kindsOf(plan).contains(FaultKind.CLOCK_JUMP)).stream()
-                            .map(factory -> {
-                                SimulatedClientProcess process = context.newProcess();
-                                FinalKeyReader reader = factory.apply(process);
-                                process.start(reader, () -> 1);
-                                return reader;
-                            })
+                    topics
+                            .compaction()
+                            .finalReaders(PlanGenerator.kindsOf(plan).contains(FaultKind.CLOCK_JUMP))
+                            .stream()
+                            .map(this::startFinalRead)
                             .toList();
             await(
                     "every replica is fully compacted",
@@ -431,6 +437,14 @@ public final class SimulatedRun {
         checkSecurityImages();
         phase(Phase.END);
         classicOracle.verify();
+    }
+
+    /** The reader joins no workload, since its operation count depends only on how much was written. */
+    private <R extends RawClient> R startFinalRead(Function<ClientProcess, R> factory) {
+        SimulatedClientProcess process = context.newProcess();
+        R reader = factory.apply(process);
+        process.start(reader, () -> 1);
+        return reader;
     }
 
     private void awaitQuiescence() {

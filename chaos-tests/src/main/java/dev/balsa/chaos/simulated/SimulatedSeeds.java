@@ -2,11 +2,9 @@ package dev.balsa.chaos.simulated;
 
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.RunStatistics.TransactionOutcomes;
-import java.util.ArrayDeque;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
+import dev.balsa.simulation.Seeds;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -53,31 +51,13 @@ public final class SimulatedSeeds {
     public static Summary run(
             long from, int seeds, int threads, SimulatedOptions options, Consumer<SimulatedResult> onResult)
             throws InterruptedException {
-        Summary summary = new Summary(0, 0, 0, 0, 0, 0, new TransactionOutcomes(0, 0, 0), 0, null);
-        ExecutorService workers = Executors.newFixedThreadPool(threads);
-        try {
-            ArrayDeque<Future<SimulatedResult>> running = new ArrayDeque<>();
-            int started = 0;
-            while (started < seeds || !running.isEmpty()) {
-                while (started < seeds && running.size() < 2 * threads) {
-                    long seed = from + started++;
-                    running.add(workers.submit(() -> SimulatedRun.run(seed, options)));
-                }
-                SimulatedResult result = resultOf(running.remove());
-                onResult.accept(result);
-                summary = summary.with(result);
-            }
-        } finally {
-            workers.shutdownNow();
-        }
-        return summary;
-    }
-
-    private static SimulatedResult resultOf(Future<SimulatedResult> future) throws InterruptedException {
-        try {
-            return future.get();
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("the simulator itself failed", e.getCause());
-        }
+        AtomicReference<Summary> summary =
+                new AtomicReference<>(new Summary(0, 0, 0, 0, 0, 0, new TransactionOutcomes(0, 0, 0), 0, null));
+        Seeds.run(from, seeds, threads, seed -> SimulatedRun.run(seed, options), result -> {
+            onResult.accept(result);
+            summary.updateAndGet(before -> before.with(result));
+            return true;
+        });
+        return Objects.requireNonNull(summary.get());
     }
 }

@@ -1,41 +1,19 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.plan.Feature;
-import dev.balsa.chaos.workload.AccessChurn;
 import dev.balsa.chaos.workload.ClientProcess;
-import dev.balsa.chaos.workload.CommittedReader;
-import dev.balsa.chaos.workload.CompactionLoad;
-import dev.balsa.chaos.workload.EndOffsetPoller;
 import dev.balsa.chaos.workload.RawClient;
-import dev.balsa.chaos.workload.RawCommitter;
-import dev.balsa.chaos.workload.RawMember;
-import dev.balsa.chaos.workload.RawReader;
-import dev.balsa.chaos.workload.RawSender;
-import dev.balsa.chaos.workload.ReplicaMover;
-import dev.balsa.chaos.workload.StormSender;
-import dev.balsa.chaos.workload.StreamSender;
-import dev.balsa.chaos.workload.TopicChurn;
-import dev.balsa.chaos.workload.TransactionLoad;
-import dev.balsa.chaos.workload.WorkloadContext;
+import dev.balsa.chaos.workload.RawWorkload;
+import dev.balsa.chaos.workload.Topics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** The clients of a simulated run. A crashed client is replaced by another of the same kind. */
 final class SimulatedWorkload {
     private static final long REPLACEMENT_DELAY_MS = 200;
-    /**
-     * At most the partition count, so that a rejoining member takes a partition from another, which then sends stale
-     * commits.
-     */
-    private static final int MEMBERS = 2;
-
-    private static final int SESSION_MS = 3_000;
-
     /** The range of the pause between a client's turns. */
     private record Pace(long minMs, long maxMs, int slowdown) {}
 
@@ -45,138 +23,86 @@ final class SimulatedWorkload {
     private record Running(Kind kind, SimulatedClientProcess process) {}
 
     private final SimulatedClientContext context;
+    private final Topics topics;
     private final List<Running> clients = new ArrayList<>();
     private boolean isStopping;
 
-    SimulatedWorkload(SimulatedClientContext context) {
+    SimulatedWorkload(SimulatedClientContext context, Topics topics) {
         this.context = context;
+        this.topics = topics;
     }
 
-    /** @param changesAccess whether a client also changes users, ACLs and quotas */
-    void start(boolean changesAccess) {
-        WorkloadContext shared = context.workload();
-        Pace steady = new Pace(1, 60, context.slowdown());
-        for (AckLevel acks : List.of(AckLevel.ALL, AckLevel.ALL, AckLevel.LEADER, AckLevel.NONE)) {
-            add(1, "raw-acks-" + acks.text(), steady, process -> new RawSender(process, shared, acks));
+    /** Starts the clients of the drawn features, at a pace that keeps a seed cheap. */
+    void startSwarm(Set<Feature> features) {
+        for (RawWorkload workload : RawWorkload.values()) {
+            // Moves are equally frequent, however many topics have a mover.
+            long stretch = workload == RawWorkload.MOVERS ? topics.moved().size() : 1;
+            workload.simulated()
+                    .filter(use -> features.containsAll(use.features()))
+                    .ifPresent(use -> add(new Pace(use.minPauseMs(), use.maxPauseMs() * stretch, 1), workload));
         }
-        add(shared.partitions().size(), "storm", steady, process -> new StormSender(process, shared));
-        add(2, "raw-read", steady, process -> new RawReader(process, shared, shared.partitions()));
-        add(1, "raw-commit", steady, process -> new RawCommitter(process, shared));
-        add(1, "ends", steady, process -> new EndOffsetPoller(process, shared));
-        // A member must stay within its session timeout.
-        Pace member = new Pace(1, 60, Math.min(2, context.slowdown()));
-        add(MEMBERS, "raw-group", member, process -> new RawMember(process, shared, shared.group(), SESSION_MS));
-        Pace churn = new Pace(20, 150, Math.ceilDiv(context.slowdown(), 2));
-        add(1, "churn", churn, process -> new TopicChurn(process, shared));
+        clients.forEach(this::start);
+    }
+
+    /**
+     * Starts producers, readers and a group at a high rate.
+     *
+     * @param changesAccess whether a client also changes users, ACLs and quotas
+     */
+    void startRaw(boolean changesAccess) {
         add(
-                changesAccess ? 1 : 0,
-                "churn",
-                new Pace(50, 400, churn.slowdown()),
-                process -> new AccessChurn(process, shared));
+                upTo(60),
+                RawWorkload.QUORUM_SENDER,
+                RawWorkload.QUORUM_SENDER,
+                RawWorkload.LEADER_SENDER,
+                RawWorkload.UNACKNOWLEDGED_SENDER,
+                RawWorkload.STORMS);
+        add(upTo(60), RawWorkload.READER, RawWorkload.READER, RawWorkload.COMMITTER, RawWorkload.END_OFFSETS);
+        // A member must stay within its session timeout.
+        add(new Pace(1, 60, Math.min(2, context.slowdown())), RawWorkload.MEMBERS);
+        int churnSlowdown = Math.ceilDiv(context.slowdown(), 2);
+        add(new Pace(20, 150, churnSlowdown), RawWorkload.TOPIC_CHURN);
+        if (changesAccess) {
+            add(new Pace(50, 400, churnSlowdown), RawWorkload.ACCESS_CHURN);
+        }
         clients.forEach(this::start);
     }
 
     /** Starts the transactional workload, with few other clients so that a seed stays cheap. */
     void startTransactions() {
-        WorkloadContext shared = context.workload();
-        Pace steady = new Pace(1, 60, context.slowdown());
-        Pace slow = new Pace(1, 150, context.slowdown());
-        new TransactionLoad(shared.group()).producers(shared).forEach(factory -> add(1, "transactions", slow, factory));
-        add(2, "read-committed", steady, process -> new CommittedReader(process, shared));
-        add(1, "raw-acks-all", steady, process -> new RawSender(process, shared, AckLevel.ALL));
-        add(1, "raw-read", slow, process -> new RawReader(process, shared, shared.partitions()));
-        add(1, "moves", new Pace(1, 800, 1), process -> new ReplicaMover(process, shared));
+        add(upTo(150), RawWorkload.TRANSACTIONS);
+        add(upTo(60), RawWorkload.COMMITTED_READER, RawWorkload.COMMITTED_READER, RawWorkload.QUORUM_SENDER);
+        add(upTo(150), RawWorkload.READER);
+        add(new Pace(1, 800, 1), RawWorkload.MOVERS);
         clients.forEach(this::start);
     }
 
     /** Starts a workload that visits one partition after another, so that most of them are quiescent at any time. */
     void startIdle() {
-        WorkloadContext shared = context.workload();
-        add(1, "idle-sender", new Pace(200, 600, 1), process -> RawSender.forIdlePartitions(process, shared));
-        add(2, "raw-read", new Pace(1, 100, 1), process -> new RawReader(process, shared, shared.partitions()));
-        add(1, "ends", new Pace(200, 1_000, 1), process -> new EndOffsetPoller(process, shared));
+        add(new Pace(200, 600, 1), RawWorkload.IDLE_SENDER);
+        add(new Pace(1, 100, 1), RawWorkload.READER, RawWorkload.READER);
+        add(new Pace(200, 1_000, 1), RawWorkload.END_OFFSETS);
         clients.forEach(this::start);
     }
 
     /** Starts the workload for compacted topics, and a little traffic on the main topic. */
-    void startCompaction(CompactionLoad load) {
-        WorkloadContext shared = context.workload();
-        Pace steady = new Pace(1, 60, context.slowdown());
-        Pace slow = new Pace(1, 200, context.slowdown());
-        load.writers().forEach(factory -> add(1, "write-keys", slow, factory));
-        add(1, "read-keys", slow, load::scanner);
-        load.movers().forEach(factory -> add(1, "moves", new Pace(1, 2_000, 1), factory));
-        add(1, "raw-acks-all", steady, process -> new RawSender(process, shared, AckLevel.ALL));
+    void startCompaction() {
+        add(upTo(200), RawWorkload.KEY_WRITERS, RawWorkload.KEY_SCANNER);
+        add(new Pace(1, 2_000, 1), RawWorkload.KEY_MOVERS);
+        add(upTo(60), RawWorkload.QUORUM_SENDER);
         clients.forEach(this::start);
     }
 
-    /**
-     * Starts the clients of the drawn features, at a pace that keeps a seed cheap.
-     *
-     * @param idle the topic for {@link Feature#IDLE}
-     * @param moved the topics for {@link Feature#MOVES}
-     */
-    void startSwarm(
-            Set<Feature> features,
-            @Nullable CompactionLoad compaction,
-            WorkloadContext idle,
-            List<WorkloadContext> moved) {
-        WorkloadContext shared = context.workload();
-        Pace steady = new Pace(1, 300, 1);
-        Pace slow = new Pace(1, 500, 1);
-        add(1, "raw-acks-all", steady, process -> new RawSender(process, shared, AckLevel.ALL));
-        add(1, "raw-read", steady, process -> new RawReader(process, shared, shared.partitions()));
-        for (Feature feature : features) {
-            switch (feature) {
-                case PRODUCE -> {
-                    for (AckLevel acks : List.of(AckLevel.LEADER, AckLevel.NONE)) {
-                        add(1, "raw-acks-" + acks.text(), steady, process -> new RawSender(process, shared, acks));
-                    }
-                    add(shared.partitions().size(), "storm", slow, process -> new StormSender(process, shared));
-                    add(1, "ends", steady, process -> new EndOffsetPoller(process, shared));
-                }
-                case STREAMS -> {
-                    add(1, "streams", slow, process -> new StreamSender(process, shared, true));
-                    add(1, "streams", slow, process -> new StreamSender(process, shared, false));
-                }
-                case GROUPS -> {
-                    add(1, "raw-commit", steady, process -> new RawCommitter(process, shared));
-                    add(
-                            MEMBERS,
-                            "raw-group",
-                            new Pace(1, 200, 1),
-                            process -> new RawMember(process, shared, shared.group(), SESSION_MS));
-                }
-                case TRANSACTIONS -> {
-                    new TransactionLoad(shared.group())
-                            .producers(shared)
-                            .forEach(factory -> add(1, "transactions", slow, factory));
-                    add(1, "read-committed", steady, process -> new CommittedReader(process, shared));
-                }
-                case IDLE ->
-                    add(1, "idle-sender", new Pace(200, 600, 1), process -> RawSender.forIdlePartitions(process, idle));
-                case TOPIC_CHURN -> add(1, "churn", slow, process -> new TopicChurn(process, shared));
-                case ACCESS_CHURN -> add(1, "churn", slow, process -> new AccessChurn(process, shared));
-                case MOVES -> {
-                    Pace rare = new Pace(1, 1_000L * moved.size(), 1);
-                    moved.forEach(topic -> add(1, "moves", rare, process -> new ReplicaMover(process, topic)));
-                }
-                default -> {}
-            }
-        }
-        if (compaction != null) {
-            compaction.writers().forEach(factory -> add(1, "write-keys", slow, factory));
-            add(1, "read-keys", slow, compaction::scanner);
-            if (features.contains(Feature.MOVES)) {
-                compaction.movers().forEach(factory -> add(1, "moves", new Pace(1, 3_000, 1), factory));
-            }
-        }
-        clients.forEach(this::start);
+    private Pace upTo(long maxMs) {
+        return new Pace(1, maxMs, context.slowdown());
     }
 
-    private void add(int count, String load, Pace pace, Function<ClientProcess, RawClient> factory) {
-        for (int i = 0; i < count; i++) {
-            clients.add(new Running(new Kind(load, pace, factory), context.newProcess()));
+    private void add(Pace pace, RawWorkload... workloads) {
+        for (RawWorkload workload : workloads) {
+            String name = workload.simulated().orElseThrow().name();
+            for (Function<ClientProcess, RawClient> factory : workload.clients(topics)) {
+                clients.add(new Running(new Kind(name, pace, factory), context.newProcess()));
+            }
         }
     }
 

@@ -22,7 +22,7 @@ import java.util.function.ToLongFunction;
  * checked as a linearizable register, which detects a lost grant and a resurrected one. The principals are unused, so
  * other clients are unaffected.
  */
-public final class AccessChurn extends TopicClient {
+final class AccessChurn extends TopicClient {
     /** Register value of an ACL or quota that does not exist. */
     private static final long ABSENT = 0;
 
@@ -34,7 +34,7 @@ public final class AccessChurn extends TopicClient {
     private boolean isAclKnown;
     private boolean isQuotaKnown;
 
-    public AccessChurn(ClientProcess process, WorkloadContext context) {
+    AccessChurn(ClientProcess process, WorkloadContext context) {
         super(process, context);
     }
 

@@ -14,7 +14,9 @@ interface Client extends AutoCloseable {
     }
 
     /** Stops without notifying the cluster, as far as an in-process client can. */
-    void crash();
+    default void crash() {
+        close();
+    }
 
     @Override
     void close();

@@ -6,13 +6,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Reads all partitions round-robin with read_committed, and now and then queries a last stable offset. */
-public final class CommittedReader extends RawClient {
+final class CommittedReader extends RawClient {
     private static final double QUERY_CHANCE = 0.15;
 
     private final Map<TopicPartition, Long> positions = new HashMap<>();
     private int turn;
 
-    public CommittedReader(ClientProcess process, WorkloadContext context) {
+    CommittedReader(ClientProcess process, WorkloadContext context) {
         super(process, context);
     }
 

@@ -28,22 +28,13 @@ public final class CompactionLoad {
 
     public CompactionLoad(WorkloadContext main) {
         this.topics = DELETE_RETENTION_MS.stream()
-                .map(retentionMs -> {
-                    String name = main.topic() + "-compacted-" + retentionMs;
-                    WorkloadContext context = new WorkloadContext(
-                            main.history(),
-                            name,
-                            List.of(new TopicPartition(name, 0)),
-                            main.group(),
-                            main.processes(),
-                            main.values());
-                    return new Topic(context, retentionMs, new KeyLedger());
-                })
+                .map(retentionMs -> new Topic(
+                        main.withTopic(main.topic() + "-compacted-" + retentionMs, 1), retentionMs, new KeyLedger()))
                 .toList();
     }
 
     /** A plain and a transactional writer for each topic. */
-    public List<Function<ClientProcess, RawClient>> writers() {
+    List<Function<ClientProcess, RawClient>> writers() {
         List<Function<ClientProcess, RawClient>> factories = new ArrayList<>();
         for (Topic topic : topics) {
             factories.add(process -> new KeyWriter(process, topic, false));
@@ -53,14 +44,12 @@ public final class CompactionLoad {
     }
 
     /** Reads the topic that keeps its tombstones, over and over. */
-    public RawClient scanner(ClientProcess process) {
+    RawClient scanner(ClientProcess process) {
         return new KeyScanner(process, topics.getLast());
     }
 
-    public List<Function<ClientProcess, RawClient>> movers() {
-        return topics.stream()
-                .<Function<ClientProcess, RawClient>>map(topic -> process -> new ReplicaMover(process, topic.context()))
-                .toList();
+    List<Function<ClientProcess, RawClient>> movers() {
+        return ReplicaMover.forEach(topics.stream().map(Topic::context).toList());
     }
 
     /**

@@ -5,10 +5,10 @@ import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
 
 /** Polls the end offsets of partitions, which must cover all previously acknowledged records. */
-public final class EndOffsetPoller extends RawClient {
+final class EndOffsetPoller extends RawClient {
     private int turn;
 
-    public EndOffsetPoller(ClientProcess process, WorkloadContext context) {
+    EndOffsetPoller(ClientProcess process, WorkloadContext context) {
         super(process, context);
     }
 

@@ -3,6 +3,7 @@ package dev.balsa.chaos.workload;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
+import dev.balsa.client.BalsaException;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.PartitionError;
 import io.grpc.StatusRuntimeException;
@@ -16,6 +17,10 @@ import io.grpc.protobuf.StatusProto;
 public record FailedCall(String reason, boolean isDefinite) {
     boolean is(ErrorReason other) {
         return reason.equals(other.name());
+    }
+
+    static FailedCall of(BalsaException error) {
+        return new FailedCall(error.reason(), error.definitelyNotWritten());
     }
 
     public static FailedCall of(PartitionError error) {

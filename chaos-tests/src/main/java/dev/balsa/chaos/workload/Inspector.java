@@ -1,6 +1,5 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.BalsaException;
@@ -17,18 +16,17 @@ import java.util.stream.Stream;
 /** Cycles through queries for a group's assignment, its committed offsets, and partition end offsets. */
 final class Inspector implements Client {
     private final int process;
-    private final HistoryWriter history;
+    private final WorkloadContext context;
     private final BalsaAdmin admin;
     private final String group;
-    private final List<TopicPartition> partitions;
+
     private int turn;
 
-    Inspector(int process, HistoryWriter history, BalsaAdmin admin, String group, List<TopicPartition> partitions) {
+    Inspector(int process, WorkloadContext context, BalsaAdmin admin, String group) {
         this.process = process;
-        this.history = history;
+        this.context = context;
         this.admin = admin;
         this.group = group;
-        this.partitions = partitions;
     }
 
     @Override
@@ -38,7 +36,7 @@ final class Inspector implements Client {
             case 0 -> query(new Request.Owners(group), this::owners);
             case 1 -> query(new Request.Committed(group), this::committed);
             default -> {
-                TopicPartition partition = partitions.get(what / 3 % partitions.size());
+                TopicPartition partition = context.partition(what / 3);
                 query(
                         new Request.End(partition.toString()),
                         () -> new Response.EndOffset(admin.listOffset(partition, new OffsetSpec.Latest())));
@@ -47,12 +45,12 @@ final class Inspector implements Client {
     }
 
     private void query(Request request, Supplier<Response> call) {
-        long operation = history.invoked(process, request);
+        PendingOperation operation = context.invoke(process, request);
         try {
-            history.succeeded(process, operation, request, call.get());
+            operation.succeeded(call.get());
         } catch (BalsaException e) {
             // Reads have no side effects, so the failure is definite.
-            history.rejected(process, operation, request, e.reason());
+            operation.rejected(FailedCall.of(e));
         }
     }
 
@@ -75,11 +73,6 @@ final class Inspector implements Client {
         Map<String, Long> offsets = new TreeMap<>();
         admin.groups().committed(group).forEach((partition, offset) -> offsets.put(partition.toString(), offset));
         return new Response.Offsets(offsets);
-    }
-
-    @Override
-    public void crash() {
-        close();
     }
 
     @Override

@@ -78,11 +78,6 @@ record KafkaClients(String bootstrap, WorkloadContext context, KafkaProgress pro
         return options;
     }
 
-    PendingOperation invoke(int process, Request request) {
-        return new PendingOperation(
-                context.history(), process, context.history().invoked(process, request), request);
-    }
-
     /** Sends one record, which is idempotent if {@code acks} is {@code ALL}. */
     Sending send(
             int process,
@@ -91,7 +86,7 @@ record KafkaClients(String bootstrap, WorkloadContext context, KafkaProgress pro
             AckLevel acks,
             long transaction) {
         long[] values = context.nextValues(1);
-        PendingOperation operation = invoke(
+        PendingOperation operation = context.invoke(
                 process, new Request.Send(partition.toString(), acks, acks == AckLevel.ALL, values, transaction));
         try {
             return new Sending(
@@ -106,7 +101,7 @@ record KafkaClients(String bootstrap, WorkloadContext context, KafkaProgress pro
 
     /** Polls once and records the result, which is empty after an error. */
     List<Response.Batch> poll(int process, KafkaConsumer<byte[], byte[]> consumer, Request.Poll request) {
-        PendingOperation operation = invoke(process, request);
+        PendingOperation operation = context.invoke(process, request);
         List<Response.Batch> batches = new ArrayList<>();
         try {
             var polled = consumer.poll(Duration.ofMillis(200));

@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.Function;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
@@ -58,7 +57,7 @@ final class KafkaMember implements Client {
     private final KafkaClients clients;
     private final Protocol protocol;
     private final String group;
-    private final String member;
+    private final MemberHistory history;
     private final KafkaConsumer<byte[], byte[]> consumer;
     private boolean hasCommitInDoubt;
 
@@ -67,7 +66,7 @@ final class KafkaMember implements Client {
         this.clients = clients;
         this.protocol = protocol;
         this.group = protocol.group(clients.context().group());
-        this.member = "m" + process;
+        this.history = new MemberHistory(clients.context(), process, group);
         Map<String, Object> options = protocol.options();
         options.putAll(Map.of("group.id", group, "max.poll.interval.ms", 15_000));
         this.consumer = clients.consumer(process, options);
@@ -81,56 +80,38 @@ final class KafkaMember implements Client {
             long generation = protocol == Protocol.CONSUMER
                     ? Response.NONE
                     : consumer.groupMetadata().generationId();
-            record(
-                    partitions,
-                    names -> new HistoryEvent.Gained(
-                            process, group, member, generation < 0 ? Response.NONE : generation, names));
+            history.gained(partitions, generation < 0 ? Response.NONE : generation);
         }
 
         @Override
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-            record(partitions, names -> new HistoryEvent.Revoked(process, group, member, names, false));
+            history.revoked(partitions, false);
         }
 
         @Override
         public void onPartitionsLost(Collection<TopicPartition> partitions) {
-            record(partitions, names -> new HistoryEvent.Revoked(process, group, member, names, true));
-        }
-
-        private void record(Collection<TopicPartition> partitions, Function<List<String>, HistoryEvent> event) {
-            if (!partitions.isEmpty()) {
-                clients.context()
-                        .history()
-                        .event(event.apply(partitions.stream()
-                                .map(TopicPartition::toString)
-                                .sorted()
-                                .toList()));
-            }
+            history.revoked(partitions, true);
         }
     }
 
     @Override
     public void act() {
-        Map<String, Long> next = new HashMap<>();
-        for (Response.Batch batch : clients.poll(process, consumer, new Request.Poll(group))) {
-            next.put(batch.partition(), batch.offsets()[batch.offsets().length - 1] + 1);
-        }
-        if (!next.isEmpty()) {
-            commit(next);
+        List<Response.Batch> batches = clients.poll(process, consumer, new Request.Poll(group));
+        if (!batches.isEmpty()) {
+            commit(batches);
         }
     }
 
-    private void commit(Map<String, Long> next) {
+    private void commit(List<Response.Batch> batches) {
+        String topic = clients.context().topic();
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-        next.forEach((name, offset) -> offsets.put(
-                new TopicPartition(
-                        clients.context().topic(), Integer.parseInt(name.substring(name.lastIndexOf('-') + 1))),
-                new OffsetAndMetadata(offset)));
-        PendingOperation operation = clients.invoke(process, new Request.Commit(group, member, next, false));
+        PendingOperation operation = history.invokeCommit(
+                batches,
+                (number, offset) -> offsets.put(new TopicPartition(topic, number), new OffsetAndMetadata(offset)));
         try {
             consumer.commitSync(offsets, COMMIT);
             operation.succeeded(new Response.Done());
-            next.keySet().forEach(partition -> clients.progress().onSuccess(protocol.activity, partition));
+            batches.forEach(batch -> clients.progress().onSuccess(protocol.activity, batch.partition()));
         } catch (CommitFailedException | RebalanceInProgressException e) {
             operation.unknown(KafkaClients.failure(e));
         } catch (KafkaException e) {
@@ -160,7 +141,9 @@ final class KafkaMember implements Client {
         try {
             consumer.close(options);
         } catch (KafkaException e) {
-            clients.context().history().event(new HistoryEvent.Note(member + " did not close cleanly: " + e, null));
+            clients.context()
+                    .history()
+                    .event(new HistoryEvent.Note(history.member() + " did not close cleanly: " + e, null));
         }
     }
 }

@@ -1,6 +1,5 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.workload.KafkaProgress.Activity;
 import java.time.Duration;
@@ -26,11 +25,7 @@ final class KafkaReader implements Client {
         List<TopicPartition> partitions = clients.context().partitions().stream()
                 .map(partition -> new TopicPartition(partition.topic(), partition.partition()))
                 .toList();
-        clients.context()
-                .history()
-                .event(new HistoryEvent.Assigned(
-                        process,
-                        partitions.stream().map(TopicPartition::toString).toList()));
+        clients.context().recordAssignment(process);
         consumer.assign(partitions);
     }
 
@@ -39,11 +34,6 @@ final class KafkaReader implements Client {
         Activity activity = readCommitted ? Activity.COMMITTED_READ : Activity.UNCOMMITTED_READ;
         clients.poll(process, consumer, new Request.Poll(null, readCommitted, Request.NO_TRANSACTION))
                 .forEach(batch -> clients.progress().onSuccess(activity, batch.partition()));
-    }
-
-    @Override
-    public void crash() {
-        close();
     }
 
     @Override

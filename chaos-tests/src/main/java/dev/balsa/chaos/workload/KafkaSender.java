@@ -51,11 +51,6 @@ final class KafkaSender implements Client {
     }
 
     @Override
-    public void crash() {
-        close();
-    }
-
-    @Override
     public void close() {
         producer.close(Duration.ZERO);
     }

@@ -74,7 +74,7 @@ final class KafkaTransactor implements Client {
     }
 
     private void record(Request request, Runnable call) {
-        PendingOperation operation = clients.invoke(process, request);
+        PendingOperation operation = clients.context().invoke(process, request);
         try {
             call.run();
             operation.succeeded(new Response.Done());
@@ -87,11 +87,6 @@ final class KafkaTransactor implements Client {
     @Override
     public boolean needsReplacement() {
         return isClosed;
-    }
-
-    @Override
-    public void crash() {
-        close();
     }
 
     @Override

@@ -2,7 +2,7 @@ package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryEvent;
-import dev.balsa.chaos.history.HistoryWriter;
+import dev.balsa.chaos.workload.RawWorkload.Role;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -12,10 +12,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
@@ -34,26 +32,20 @@ public final class Load implements AutoCloseable {
     private static final int MEMBERS = 3;
     private static final int SESSION_MS = 6_000;
     private static final int READERS = 2;
-    private static final int REGISTER_CLIENTS = 4;
-    private static final int STORMS = 2;
-    private static final int SENDS_PER_TRANSACTION = 5;
     private static final int READS_PER_SECOND = 20;
     private static final int QUERIES_PER_SECOND = 5;
     private static final int MOVES_PER_SECOND = 3;
-    private static final int IDLE_SENDS_PER_SECOND = 20;
     private static final Duration END_OFFSET_TIMEOUT = Duration.ofSeconds(10);
     private static final String SETUP_TIMEOUT_MS = "30000";
 
     private final String kafkaBootstrap;
     private final Bootstrap bootstrap;
-    private final HistoryWriter history;
-    private final WorkloadContext context;
-    /** The same as {@link #context}, unless the idle workload has a topic of its own. */
-    private final WorkloadContext idle;
 
+    private final WorkloadContext context;
+    private final Topics topics;
     private final KafkaProgress kafkaProgress;
     private final Set<LoadKind> kinds;
-    private final CompactionLoad compaction;
+
     private boolean hasClockJumps;
     /** Stopped first, so that the other clients can read their records. */
     private final List<ClientRunner> senders = new ArrayList<>();
@@ -62,111 +54,84 @@ public final class Load implements AutoCloseable {
     /** Clients worth crashing: producers and partition owners. */
     private final List<ClientRunner> crashTargets = new ArrayList<>();
 
-    /** Creates workloads that share one topic and need no Kafka listener. */
-    public Load(
-            Set<LoadKind> kinds,
-            Bootstrap bootstrap,
-            HistoryWriter history,
-            String topic,
-            int partitionCount,
-            int sendsPerSecond,
-            String group) {
-        this(kinds, bootstrap, "", history, topic, partitionCount, List.of(), sendsPerSecond, group);
-    }
-
     /**
      * @param kafkaBootstrap the Kafka listeners, for {@link LoadKind#KAFKA}
-     * @param topic an existing topic with {@code partitionCount} partitions
-     * @param idlePartitions those of another existing topic, for {@link LoadKind#IDLE}; if empty, it uses {@code topic}
+     * @param context names the history, the consumer group and an existing topic
+     * @param idlePartitions those of another existing topic, for {@link LoadKind#IDLE}; if empty, it uses the same
      * @param sendsPerSecond rate of each sender
-     * @param group the consumer group id
      */
     public Load(
             Set<LoadKind> kinds,
             Bootstrap bootstrap,
             String kafkaBootstrap,
-            HistoryWriter history,
-            String topic,
-            int partitionCount,
+            WorkloadContext context,
             List<TopicPartition> idlePartitions,
-            int sendsPerSecond,
-            String group) {
+            int sendsPerSecond) {
         this.kinds = Set.copyOf(kinds);
         this.bootstrap = bootstrap;
         this.kafkaBootstrap = kafkaBootstrap;
-        this.history = history;
-        this.context = WorkloadContext.of(history, topic, partitionCount, group);
-        this.idle = idlePartitions.isEmpty() ? context : context.withPartitions(idlePartitions);
+        this.context = context;
         this.kafkaProgress = new KafkaProgress(context.partitions());
-        // Keys derive from values, so those of the other workloads would multiply the keys that every pass rewrites.
-        this.compaction = new CompactionLoad(context.withOwnValues());
+        this.topics = new Topics(
+                context,
+                idlePartitions.isEmpty() ? context : context.withPartitions(idlePartitions),
+                List.of(),
+                // Keys derive from values, so those of the other workloads would multiply the keys that passes rewrite.
+                new CompactionLoad(context.withOwnValues()),
+                new Topics.Group(context.group() + "-plain", MEMBERS, SESSION_MS));
         for (LoadKind kind : LoadKind.values()) {
             if (kinds.contains(kind)) {
-                add(kind, sendsPerSecond);
+                for (RawWorkload workload : RawWorkload.values()) {
+                    workload.real()
+                            .filter(use -> use.kind() == kind)
+                            .ifPresent(use -> addRaw(
+                                    workload, kind, use.role(), use.perSecond().applyAsInt(sendsPerSecond)));
+                }
+                addOtherClients(kind, sendsPerSecond);
             }
         }
     }
 
-    private void add(LoadKind kind, int sendsPerSecond) {
+    private void addRaw(RawWorkload workload, LoadKind kind, Role role, int perSecond) {
+        for (Function<ClientProcess, RawClient> factory : workload.clients(topics)) {
+            add(kind, role, perSecond, number -> new RealProcess<>(number, bootstrap, factory));
+        }
+    }
+
+    /** Adds the clients that use a client library, and the plain traffic that a workload needs beside its own. */
+    private void addOtherClients(LoadKind kind, int sendsPerSecond) {
         switch (kind) {
             case MIXED -> mixed(sendsPerSecond);
-            case RAW -> {
-                sender(kind, sendsPerSecond, raw(process -> new RawSender(process, context, AckLevel.ALL)));
-                sender(kind, sendsPerSecond, raw(process -> new RawSender(process, context, AckLevel.LEADER)));
+            case MEMBERS ->
                 other(
                         kind,
-                        2 * READS_PER_SECOND,
-                        raw(process -> new RawReader(process, context, context.partitions())));
-                other(kind, QUERIES_PER_SECOND, raw(process -> new RawCommitter(process, context)));
-                other(kind, QUERIES_PER_SECOND, raw(process -> new EndOffsetPoller(process, context)));
-            }
-            case STORM -> {
-                for (int i = 0; i < STORMS; i++) {
-                    sender(kind, sendsPerSecond, raw(process -> new StormSender(process, context)));
-                }
-            }
-            case MEMBERS -> {
-                String group = context.group() + "-plain";
-                for (int i = 0; i < MEMBERS; i++) {
-                    crashTargets.add(other(
-                            kind,
-                            READS_PER_SECOND,
-                            raw(process -> new RawMember(process, context, group, SESSION_MS))));
-                }
-                other(kind, QUERIES_PER_SECOND, process -> inspector(process, group));
-            }
-            case REGISTER -> {
-                for (int i = 0; i < REGISTER_CLIENTS; i++) {
-                    other(kind, 2 * QUERIES_PER_SECOND, raw(process -> new RegisterClient(process, context)));
-                }
-            }
-            case ADMIN -> other(kind, QUERIES_PER_SECOND, raw(process -> new TopicChurn(process, context)));
-            case MEMBERSHIP ->
-                other(kind, MOVES_PER_SECOND, raw(process -> new MembershipChurn(process, context, false)));
-            case IDLE -> {
-                sender(kind, IDLE_SENDS_PER_SECOND, raw(process -> RawSender.forIdlePartitions(process, idle)));
-                other(kind, 2 * READS_PER_SECOND, raw(process -> new RawReader(process, idle, idle.partitions())));
-                other(kind, READS_PER_SECOND, process -> new Reader(process, history, bootstrap, idle.partitions()));
-                other(kind, 1, raw(process -> new EndOffsetPoller(process, idle)));
-            }
+                        QUERIES_PER_SECOND,
+                        process -> inspector(process, topics.group().id()));
+            case IDLE -> other(kind, READS_PER_SECOND, process -> new Reader(process, topics.idle(), bootstrap, false));
             case KAFKA -> kafka(sendsPerSecond);
             case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Reassigner(process, context, admin()));
-            case COMPACTION -> compaction(sendsPerSecond);
             case TRANSACTIONS -> transactions(sendsPerSecond);
+            case COMPACTION -> {
+                if (kinds.size() == 1) {
+                    // The other checkers need traffic on the main topic.
+                    addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
+                }
+            }
+            default -> {}
         }
     }
 
     private void transactions(int sendsPerSecond) {
         LoadKind kind = LoadKind.TRANSACTIONS;
-        TransactionLoad load = new TransactionLoad(context.group());
-        int perSecond = Math.ceilDiv(sendsPerSecond, SENDS_PER_TRANSACTION);
-        load.producers(context).forEach(factory -> sender(kind, perSecond, raw(factory)));
-        sender(kind, perSecond, process -> new Transactor(process, context, bootstrap, load.libraryId()));
-        other(kind, READS_PER_SECOND, process -> new Reader(process, history, bootstrap, context.partitions(), true));
-        other(kind, 2 * READS_PER_SECOND, raw(process -> new CommittedReader(process, context)));
+        String id = new TransactionLoad(context.group()).libraryId();
+        sender(
+                kind,
+                TransactionLoad.perSecond(sendsPerSecond),
+                process -> new Transactor(process, context, bootstrap, id));
+        other(kind, READS_PER_SECOND, process -> new Reader(process, context, bootstrap, true));
         if (!kinds.contains(LoadKind.MIXED) && !kinds.contains(LoadKind.RAW)) {
             // Plain records between those of transactions.
-            sender(kind, sendsPerSecond, raw(process -> new RawSender(process, context, AckLevel.ALL)));
+            addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
         }
     }
 
@@ -187,56 +152,35 @@ public final class Load implements AutoCloseable {
         String transactionalId = new TransactionLoad(context.group()).kafkaId();
         sender(
                 kind,
-                Math.ceilDiv(sendsPerSecond, SENDS_PER_TRANSACTION),
+                TransactionLoad.perSecond(sendsPerSecond),
                 process -> new KafkaTransactor(process, clients, transactionalId));
         other(kind, READS_PER_SECOND, process -> new KafkaReader(process, clients, false));
         other(kind, READS_PER_SECOND, process -> new KafkaReader(process, clients, true));
         for (KafkaMember.Protocol protocol : KafkaMember.Protocol.values()) {
             for (int i = 0; i < KAFKA_MEMBERS; i++) {
-                crashTargets.add(
-                        other(kind, QUERIES_PER_SECOND, process -> new KafkaMember(process, clients, protocol)));
+                add(kind, Role.MEMBER, QUERIES_PER_SECOND, process -> new KafkaMember(process, clients, protocol));
             }
             other(kind, 1, process -> inspector(process, protocol.group(context.group())));
         }
     }
 
-    private void compaction(int sendsPerSecond) {
-        LoadKind kind = LoadKind.COMPACTION;
-        compaction
-                .writers()
-                .forEach(factory -> sender(kind, Math.ceilDiv(sendsPerSecond, SENDS_PER_TRANSACTION), raw(factory)));
-        other(kind, READS_PER_SECOND, raw(compaction::scanner));
-        compaction.movers().forEach(factory -> other(kind, 1, raw(factory)));
-        if (kinds.size() == 1) {
-            // The other checkers need traffic on the main topic.
-            sender(kind, sendsPerSecond, raw(process -> new RawSender(process, context, AckLevel.ALL)));
-        }
-    }
-
     private void mixed(int sendsPerSecond) {
         for (TopicPartition partition : context.partitions()) {
-            sender(LoadKind.MIXED, sendsPerSecond, process -> sender(process, List.of(partition), STEADY));
+            sender(
+                    LoadKind.MIXED,
+                    sendsPerSecond,
+                    process -> new Sender(process, context.withPartitions(List.of(partition)), bootstrap, STEADY));
         }
         for (Sender.Style style : OTHERS) {
-            sender(LoadKind.MIXED, sendsPerSecond, process -> sender(process, context.partitions(), style));
+            sender(LoadKind.MIXED, sendsPerSecond, process -> new Sender(process, context, bootstrap, style));
         }
         for (int i = 0; i < READERS; i++) {
-            other(
-                    LoadKind.MIXED,
-                    READS_PER_SECOND,
-                    process -> new Reader(process, history, bootstrap, context.partitions()));
+            other(LoadKind.MIXED, READS_PER_SECOND, process -> new Reader(process, context, bootstrap, false));
         }
         for (int i = 0; i < MEMBERS; i++) {
-            other(
-                    LoadKind.MIXED,
-                    READS_PER_SECOND,
-                    process -> new Member(process, history, bootstrap, context.group(), context.topic()));
+            other(LoadKind.MIXED, READS_PER_SECOND, process -> new Member(process, context, bootstrap));
         }
         other(LoadKind.MIXED, QUERIES_PER_SECOND, process -> inspector(process, context.group()));
-    }
-
-    private IntFunction<Client> raw(Function<ClientProcess, RawClient> factory) {
-        return number -> new RealProcess(number, bootstrap, factory);
     }
 
     /** Creates an admin client with short timeouts. */
@@ -244,24 +188,24 @@ public final class Load implements AutoCloseable {
         return new BalsaAdmin(bootstrap.with(Map.of("request.timeout.ms", "2000", "default.api.timeout.ms", "4000")));
     }
 
-    private Sender sender(int process, List<TopicPartition> targets, Sender.Style style) {
-        return new Sender(process, history, bootstrap, targets, style, context.values());
-    }
-
     private Inspector inspector(int process, String group) {
-        return new Inspector(process, history, admin(), group, context.partitions());
+        return new Inspector(process, context, admin(), group);
     }
 
     private void sender(LoadKind kind, int perSecond, IntFunction<Client> factory) {
-        ClientRunner runner = new ClientRunner(kind, context, perSecond, factory);
-        senders.add(runner);
-        crashTargets.add(runner);
+        add(kind, Role.SENDER, perSecond, factory);
     }
 
-    private ClientRunner other(LoadKind kind, int perSecond, IntFunction<Client> factory) {
+    private void other(LoadKind kind, int perSecond, IntFunction<Client> factory) {
+        add(kind, Role.OTHER, perSecond, factory);
+    }
+
+    private void add(LoadKind kind, Role role, int perSecond, IntFunction<Client> factory) {
         ClientRunner runner = new ClientRunner(kind, context, perSecond, factory);
-        others.add(runner);
-        return runner;
+        (role == Role.SENDER ? senders : others).add(runner);
+        if (role != Role.OTHER) {
+            crashTargets.add(runner);
+        }
     }
 
     /** Starts all clients. The cluster must be healthy. */
@@ -319,12 +263,14 @@ public final class Load implements AutoCloseable {
         for (TopicPartition partition : context.partitions()) {
             readAll(List.of(partition), System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         }
+        WorkloadContext idle = topics.idle();
         boolean hasIdleTopic = !idle.topic().equals(context.topic());
         if (hasIdleTopic) {
             readAll(idle.partitions(), System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         }
         if (kinds.contains(LoadKind.COMPACTION)) {
-            for (Function<ClientProcess, FinalKeyReader> factory : compaction.finalReaders(hasClockJumps)) {
+            for (Function<ClientProcess, FinalKeyReader> factory :
+                    topics.compaction().finalReaders(hasClockJumps)) {
                 readKeys(factory, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
             }
         }
@@ -336,13 +282,13 @@ public final class Load implements AutoCloseable {
         }
     }
 
+    private <C extends RawClient> RealProcess<C> newProcess(Function<ClientProcess, C> factory) {
+        return new RealProcess<>(context.processes().getAndIncrement(), bootstrap, factory);
+    }
+
     private void readKeys(Function<ClientProcess, FinalKeyReader> factory, long deadlineNanos) throws IOException {
-        AtomicReference<FinalKeyReader> created = new AtomicReference<>();
-        try (RealProcess process = new RealProcess(context.processes().getAndIncrement(), bootstrap, host -> {
-            created.set(factory.apply(host));
-            return created.get();
-        })) {
-            while (!Objects.requireNonNull(created.get()).isDone()) {
+        try (RealProcess<FinalKeyReader> process = newProcess(factory)) {
+            while (!process.client().isDone()) {
                 if (System.nanoTime() - deadlineNanos > 0) {
                     throw new IOException("the final read timed out before every replica was fully compacted");
                 }
@@ -353,12 +299,8 @@ public final class Load implements AutoCloseable {
 
     /** @param timeoutNanos the limit for each partition and group */
     private void readCommitted(WorkloadContext topic, long timeoutNanos) throws IOException {
-        AtomicReference<FinalCommittedReader> created = new AtomicReference<>();
-        try (RealProcess process = new RealProcess(context.processes().getAndIncrement(), bootstrap, host -> {
-            created.set(new FinalCommittedReader(host, topic));
-            return created.get();
-        })) {
-            FinalCommittedReader reader = Objects.requireNonNull(created.get());
+        try (RealProcess<FinalCommittedReader> process = newProcess(host -> new FinalCommittedReader(host, topic))) {
+            FinalCommittedReader reader = process.client();
             while (!reader.isDone()) {
                 String subject = reader.subject();
                 long deadlineNanos = System.nanoTime() + timeoutNanos;
@@ -373,7 +315,8 @@ public final class Load implements AutoCloseable {
     }
 
     private void readAll(List<TopicPartition> partitions, long deadlineNanos) throws IOException {
-        try (Reader reader = new Reader(context.processes().getAndIncrement(), history, bootstrap, partitions)) {
+        try (Reader reader = new Reader(
+                context.processes().getAndIncrement(), context.withPartitions(partitions), bootstrap, false)) {
             for (TopicPartition partition : partitions) {
                 drain(reader, partition, deadlineNanos);
             }
@@ -390,7 +333,7 @@ public final class Load implements AutoCloseable {
                 }
                 reader.act();
             }
-            history.event(new HistoryEvent.Drained(partition.toString(), end));
+            context.history().event(new HistoryEvent.Drained(partition.toString(), end));
         } catch (BalsaException e) {
             throw new IOException("the final read of " + partition + " failed: " + e.getMessage(), e);
         }

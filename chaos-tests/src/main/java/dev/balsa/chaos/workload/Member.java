@@ -1,7 +1,5 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.HistoryEvent;
-import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.BalsaException;
@@ -10,7 +8,6 @@ import dev.balsa.client.consumer.BalsaConsumer;
 import dev.balsa.client.consumer.CommitFailedException;
 import dev.balsa.client.consumer.ConsumerRebalanceListener;
 import dev.balsa.client.consumer.OffsetAndMetadata;
-import dev.balsa.client.serialization.ByteArrayDeserializer;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -23,26 +20,25 @@ final class Member implements Client {
     private static final Duration COMMIT = Duration.ofSeconds(3);
 
     private final int process;
-    private final String group;
-    private final String topic;
-    private final HistoryWriter history;
+    private final WorkloadContext context;
+    private final MemberHistory history;
     private final Bootstrap bootstrap;
     private BalsaConsumer<byte[], byte[]> consumer;
 
-    Member(int process, HistoryWriter history, Bootstrap bootstrap, String group, String topic) {
+    Member(int process, WorkloadContext context, Bootstrap bootstrap) {
         this.process = process;
-        this.group = group;
-        this.topic = topic;
-        this.history = history;
+        this.context = context;
+        this.history = new MemberHistory(context, process, context.group());
         this.bootstrap = bootstrap;
         this.consumer = open();
     }
 
     private BalsaConsumer<byte[], byte[]> open() {
-        BalsaConsumer<byte[], byte[]> opened = new BalsaConsumer<>(
-                bootstrap.with(Map.of(
+        BalsaConsumer<byte[], byte[]> opened = bootstrap.consumer(
+                process,
+                Map.of(
                         "group.id",
-                        group,
+                        context.group(),
                         "enable.auto.commit",
                         "false",
                         "auto.offset.reset",
@@ -50,87 +46,58 @@ final class Member implements Client {
                         "session.timeout.ms",
                         "6000",
                         "heartbeat.interval.ms",
-                        "1000",
-                        "client.id",
-                        "chaos-" + process)),
-                new ByteArrayDeserializer(),
-                new ByteArrayDeserializer());
-        opened.subscribe(List.of(topic), new Ownership());
+                        "1000"));
+        opened.subscribe(List.of(context.topic()), new Ownership());
         return opened;
     }
 
     private final class Ownership implements ConsumerRebalanceListener {
         @Override
         public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-            if (!partitions.isEmpty()) {
-                history.event(new HistoryEvent.Gained(
-                        process, group, member(), consumer.groupMetadata().memberEpoch(), names(partitions)));
-            }
+            history.gained(partitions, consumer.groupMetadata().memberEpoch());
         }
 
         @Override
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-            recordRelease(partitions, false);
+            history.revoked(partitions, false);
         }
 
         @Override
         public void onPartitionsLost(Collection<TopicPartition> partitions) {
-            recordRelease(partitions, true);
+            history.revoked(partitions, true);
         }
-
-        private void recordRelease(Collection<TopicPartition> partitions, boolean isLost) {
-            if (!partitions.isEmpty()) {
-                history.event(new HistoryEvent.Revoked(process, group, member(), names(partitions), isLost));
-            }
-        }
-    }
-
-    private String member() {
-        return "m" + process;
-    }
-
-    private static List<String> names(Collection<TopicPartition> partitions) {
-        return partitions.stream().map(TopicPartition::toString).sorted().toList();
     }
 
     @Override
     public void act() {
-        Request poll = new Request.Poll(group);
-        long operation = history.invoked(process, poll);
+        PendingOperation operation = context.invoke(process, new Request.Poll(context.group()));
         Response.Polled read;
         try {
             read = Batches.of(consumer, consumer.poll(POLL));
         } catch (BalsaException e) {
-            history.unknown(process, operation, poll, e.reason());
+            operation.unknown(FailedCall.of(e));
             reopenIfFatal(e);
             return;
         }
-        history.succeeded(process, operation, poll, read);
+        operation.succeeded(read);
         if (!read.batches().isEmpty()) {
             commit(read);
         }
     }
 
     private void commit(Response.Polled read) {
-        Map<String, Long> names = new HashMap<>();
         Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-        for (Response.Batch batch : read.batches()) {
-            long next = batch.offsets()[batch.offsets().length - 1] + 1;
-            int dash = batch.partition().lastIndexOf('-');
-            names.put(batch.partition(), next);
-            offsets.put(
-                    new TopicPartition(topic, Integer.parseInt(batch.partition().substring(dash + 1))),
-                    new OffsetAndMetadata(next));
-        }
-        Request commit = new Request.Commit(group, member(), names, false);
-        long operation = history.invoked(process, commit);
+        PendingOperation operation = history.invokeCommit(
+                read.batches(),
+                (number, offset) ->
+                        offsets.put(new TopicPartition(context.topic(), number), new OffsetAndMetadata(offset)));
         try {
             consumer.commitSync(offsets, COMMIT);
-            history.succeeded(process, operation, commit, new Response.Done());
+            operation.succeeded(new Response.Done());
         } catch (CommitFailedException e) {
-            history.rejected(process, operation, commit, e.reason());
+            operation.rejected(FailedCall.of(e));
         } catch (BalsaException e) {
-            history.unknown(process, operation, commit, e.reason());
+            operation.unknown(FailedCall.of(e));
             reopenIfFatal(e);
         }
     }

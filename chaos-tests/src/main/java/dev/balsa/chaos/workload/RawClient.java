@@ -115,8 +115,7 @@ public abstract class RawClient {
 
     /** Records an invocation; call before sending the request. */
     final PendingOperation invoke(Request request) {
-        long id = context.history().invoked(process.number(), request);
-        return new PendingOperation(context.history(), process.number(), id, request);
+        return context.invoke(process.number(), request);
     }
 
     /**

@@ -8,12 +8,12 @@ import dev.balsa.client.TopicPartition;
  * Commits and fetches offsets for a group without members. Such commits have no sequence number, so one with an unknown
  * outcome may be applied after a later one; the client then switches to a new group.
  */
-public final class RawCommitter extends RawClient {
+final class RawCommitter extends RawClient {
     private int groups;
     private long nextOffset = 1;
     private int turn;
 
-    public RawCommitter(ClientProcess process, WorkloadContext context) {
+    RawCommitter(ClientProcess process, WorkloadContext context) {
         super(process, context);
     }
 

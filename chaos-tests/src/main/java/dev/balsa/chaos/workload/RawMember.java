@@ -23,7 +23,7 @@ import java.util.UUID;
  * rebalances. Like a zombie consumer, it also commits for partitions it no longer owns, which the coordinator must
  * reject.
  */
-public final class RawMember extends RawClient {
+final class RawMember extends RawClient {
     private static final int MAX_STALE_COMMITS = 8;
     private static final long STAY_MIN_MS = 2_000;
     private static final long STAY_MAX_MS = 8_000;
@@ -54,7 +54,7 @@ public final class RawMember extends RawClient {
     private int turn;
 
     /** @param sessionMs the session timeout, from which the member's other timeouts are derived */
-    public RawMember(ClientProcess process, WorkloadContext context, String group, int sessionMs) {
+    RawMember(ClientProcess process, WorkloadContext context, String group, int sessionMs) {
         super(process, context);
         this.group = group;
         this.sessionMs = sessionMs;

@@ -7,19 +7,19 @@ import dev.balsa.proto.v1.PartitionWriteResult;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 
 /** A non-idempotent producer that never retries. */
-public final class RawSender extends RawClient {
+final class RawSender extends RawClient {
     private static final int MAX_BATCH = 3;
 
     private final AckLevel acks;
     private final boolean waitsForPartition;
     private int turn;
 
-    public RawSender(ClientProcess process, WorkloadContext context, AckLevel acks) {
+    RawSender(ClientProcess process, WorkloadContext context, AckLevel acks) {
         this(process, context, acks, false);
     }
 
     /** Creates a sender that moves on only after an acknowledgement, so that its rare visits measure recovery times. */
-    public static RawSender forIdlePartitions(ClientProcess process, WorkloadContext context) {
+    static RawSender forIdlePartitions(ClientProcess process, WorkloadContext context) {
         return new RawSender(process, context, AckLevel.ALL, true);
     }
 

@@ -1,13 +1,10 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.HistoryEvent;
-import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.consumer.BalsaConsumer;
-import dev.balsa.client.serialization.ByteArrayDeserializer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -18,44 +15,28 @@ final class Reader implements Client {
 
     private final int process;
     private final boolean readCommitted;
-    private final HistoryWriter history;
+    private final WorkloadContext context;
     private final BalsaConsumer<byte[], byte[]> consumer;
 
-    Reader(int process, HistoryWriter history, Bootstrap bootstrap, List<TopicPartition> partitions) {
-        this(process, history, bootstrap, partitions, false);
-    }
-
-    Reader(
-            int process,
-            HistoryWriter history,
-            Bootstrap bootstrap,
-            List<TopicPartition> partitions,
-            boolean readCommitted) {
+    Reader(int process, WorkloadContext context, Bootstrap bootstrap, boolean readCommitted) {
         this.readCommitted = readCommitted;
         this.process = process;
-        this.history = history;
-        this.consumer = new BalsaConsumer<>(
-                bootstrap.with(Map.of(
-                        "client.id",
-                        "chaos-" + process,
-                        "isolation.level",
-                        readCommitted ? "read_committed" : "read_uncommitted")),
-                new ByteArrayDeserializer(),
-                new ByteArrayDeserializer());
-        history.event(new HistoryEvent.Assigned(
-                process, partitions.stream().map(TopicPartition::toString).toList()));
-        consumer.assign(partitions);
-        consumer.seekToBeginning(partitions);
+        this.context = context;
+        this.consumer = bootstrap.consumer(
+                process, Map.of("isolation.level", readCommitted ? "read_committed" : "read_uncommitted"));
+        context.recordAssignment(process);
+        consumer.assign(context.partitions());
+        consumer.seekToBeginning(context.partitions());
     }
 
     @Override
     public void act() {
-        Request request = new Request.Poll(null, readCommitted, Request.NO_TRANSACTION);
-        long operation = history.invoked(process, request);
+        PendingOperation operation =
+                context.invoke(process, new Request.Poll(null, readCommitted, Request.NO_TRANSACTION));
         try {
-            history.succeeded(process, operation, request, poll());
+            operation.succeeded(poll());
         } catch (BalsaException e) {
-            history.unknown(process, operation, request, e.reason());
+            operation.unknown(FailedCall.of(e));
         }
     }
 
@@ -78,11 +59,6 @@ final class Reader implements Client {
     long endOffset(TopicPartition partition, Duration timeout) {
         Long end = consumer.endOffsets(List.of(partition), timeout).get(partition);
         return end == null ? Response.NONE : end;
-    }
-
-    @Override
-    public void crash() {
-        close();
     }
 
     @Override

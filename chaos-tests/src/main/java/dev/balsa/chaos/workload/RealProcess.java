@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** Hosts a {@link RawClient} that talks to real brokers. The calling thread is its event loop during each turn. */
-final class RealProcess implements ClientProcess, Client {
+final class RealProcess<C extends RawClient> implements ClientProcess, Client {
     /**
      * By default, a connection attempt during a network partition lasts 20 s, retransmitting after 1, 3, 7 and 15 s.
      * Calls would keep failing long after the broker became reachable.
@@ -43,10 +43,10 @@ final class RealProcess implements ClientProcess, Client {
     private final BlockingQueue<Runnable> callbacks = new LinkedBlockingQueue<>();
 
     private final PriorityQueue<Timer> timers = new PriorityQueue<>(Comparator.comparingLong(Timer::dueMs));
-    private final RawClient client;
+    private final C client;
     private boolean isInTurn;
 
-    RealProcess(int number, Bootstrap bootstrap, Function<ClientProcess, RawClient> factory) {
+    RealProcess(int number, Bootstrap bootstrap, Function<ClientProcess, C> factory) {
         this.number = number;
         ChannelSecurity security = ClientSecurity.of(bootstrap.security());
         for (String endpoint : bootstrap.servers().split(",", -1)) {
@@ -55,6 +55,10 @@ final class RealProcess implements ClientProcess, Client {
                     .build());
         }
         this.client = factory.apply(this);
+    }
+
+    C client() {
+        return client;
     }
 
     @Override

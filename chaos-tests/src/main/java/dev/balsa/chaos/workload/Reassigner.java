@@ -29,8 +29,7 @@ final class Reassigner implements Client {
 
     @Override
     public void act() {
-        TopicPartition partition =
-                context.partitions().get(turn / 2 % context.partitions().size());
+        TopicPartition partition = context.partition(turn / 2);
         try {
             List<PartitionDescription> partitions =
                     admin.describeTopic(partition.topic()).partitions();
@@ -83,23 +82,13 @@ final class Reassigner implements Client {
     }
 
     private void change(String what, Runnable call) {
-        Request request = new Request.Admin(what);
-        long operation = context.history().invoked(process, request);
+        PendingOperation operation = context.invoke(process, new Request.Admin(what));
         try {
             call.run();
-            context.history().succeeded(process, operation, request, new Response.Done());
+            operation.succeeded(new Response.Done());
         } catch (BalsaException e) {
-            if (e.definitelyNotWritten()) {
-                context.history().rejected(process, operation, request, e.reason());
-            } else {
-                context.history().unknown(process, operation, request, e.reason());
-            }
+            operation.failed(FailedCall.of(e));
         }
-    }
-
-    @Override
-    public void crash() {
-        close();
     }
 
     @Override

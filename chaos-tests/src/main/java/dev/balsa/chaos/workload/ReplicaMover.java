@@ -14,13 +14,20 @@ import dev.balsa.proto.v1.TransferLeadershipRequest;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** Transfers the leadership of the workload's partitions, and moves their replicas if the cluster has spare brokers. */
-public final class ReplicaMover extends RawClient {
+final class ReplicaMover extends RawClient {
     private static final double MOVE_CHANCE = 0.2;
 
-    public ReplicaMover(ClientProcess process, WorkloadContext context) {
+    ReplicaMover(ClientProcess process, WorkloadContext context) {
         super(process, context);
+    }
+
+    static List<Function<ClientProcess, RawClient>> forEach(List<WorkloadContext> topics) {
+        return topics.stream()
+                .<Function<ClientProcess, RawClient>>map(topic -> process -> new ReplicaMover(process, topic))
+                .toList();
     }
 
     @Override

@@ -1,7 +1,6 @@
 package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.AckLevel;
-import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.BalsaException;
@@ -10,7 +9,6 @@ import dev.balsa.client.producer.Acks;
 import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.producer.RecordMetadata;
-import dev.balsa.client.serialization.ByteArraySerializer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,70 +16,35 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** Sends records to partitions round-robin, waiting for each response. */
 final class Sender implements Client {
-    /** Long enough for every retry that could succeed while one fault lasts. */
-    private static final String DELIVERY_TIMEOUT_MS = "10000";
-
     /** The producer's settings. */
     record Style(AckLevel acks, boolean isIdempotent, int batch) {}
 
     private final int process;
-    private final HistoryWriter history;
-    private final List<TopicPartition> partitions;
+    private final WorkloadContext context;
     private final Style style;
-    private final AtomicLong values;
+
     private final BalsaProducer<byte[], byte[]> producer;
     private int turn;
     private boolean hasFatalError;
 
-    /** @param values source of record numbers that are unique within the run */
-    Sender(
-            int process,
-            HistoryWriter history,
-            Bootstrap bootstrap,
-            List<TopicPartition> partitions,
-            Style style,
-            AtomicLong values) {
+    Sender(int process, WorkloadContext context, Bootstrap bootstrap, Style style) {
         this.process = process;
-        this.history = history;
-        this.partitions = partitions;
+        this.context = context;
         this.style = style;
-        this.values = values;
-        this.producer = open(process, bootstrap, style);
+        this.producer = bootstrap.producer(
+                process, Map.of("acks", style.acks.text(), "enable.idempotence", Boolean.toString(style.isIdempotent)));
         this.turn = process;
-    }
-
-    private static BalsaProducer<byte[], byte[]> open(int process, Bootstrap bootstrap, Style style) {
-        return new BalsaProducer<>(
-                bootstrap.with(Map.of(
-                        "acks",
-                        style.acks.text(),
-                        "enable.idempotence",
-                        Boolean.toString(style.isIdempotent),
-                        "delivery.timeout.ms",
-                        DELIVERY_TIMEOUT_MS,
-                        "request.timeout.ms",
-                        "3000",
-                        "max.block.ms",
-                        "5000",
-                        "client.id",
-                        "chaos-" + process)),
-                new ByteArraySerializer(),
-                new ByteArraySerializer());
     }
 
     @Override
     public void act() {
-        TopicPartition partition = partitions.get(turn++ % partitions.size());
-        long[] numbers = new long[style.batch];
-        for (int i = 0; i < numbers.length; i++) {
-            numbers[i] = values.getAndIncrement();
-        }
-        Request.Send request = new Request.Send(partition.toString(), style.acks, style.isIdempotent, numbers);
-        long operation = history.invoked(process, request);
+        TopicPartition partition = context.partition(turn++);
+        long[] numbers = context.nextValues(style.batch);
+        PendingOperation operation = context.invoke(
+                process, new Request.Send(partition.toString(), style.acks, style.isIdempotent, numbers));
         List<Future<RecordMetadata>> sent = new ArrayList<>();
         Outcome outcome = new Outcome();
         for (long number : numbers) {
@@ -102,7 +65,7 @@ final class Sender implements Client {
                 outcome.failed(e);
             }
         }
-        outcome.record(operation, request);
+        outcome.record(operation);
         // A new producer has a new id, and there is no ordering guarantee across producers.
         hasFatalError = outcome.isFatal;
     }
@@ -129,13 +92,11 @@ final class Sender implements Client {
             isFatal |= !(cause instanceof BalsaException known && known.isRetriable());
         }
 
-        void record(long operation, Request.Send request) {
+        void record(PendingOperation operation) {
             if (error.isEmpty()) {
-                history.succeeded(process, operation, request, result());
-            } else if (isAnyUnknown || !written.isEmpty()) {
-                history.unknown(process, operation, request, error);
+                operation.succeeded(result());
             } else {
-                history.rejected(process, operation, request, error);
+                operation.failed(new FailedCall(error, !isAnyUnknown && written.isEmpty()));
             }
         }
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Sequences are per partition, so it writes to only one. Abandoning a batch bumps the epoch, so that delayed copies
  * cannot be appended after later batches.
  */
-public final class StormSender extends RawClient {
+final class StormSender extends RawClient {
     /** Interval between rounds. Copies from earlier rounds may still be in flight. */
     private static final long ROUND_MS = 150;
 
@@ -30,7 +30,7 @@ public final class StormSender extends RawClient {
     private int epoch;
     private int sequence;
 
-    public StormSender(ClientProcess process, WorkloadContext context) {
+    StormSender(ClientProcess process, WorkloadContext context) {
         super(process, context);
         this.partition = context.partition(process.number());
     }

@@ -17,6 +17,13 @@ public record TransactionLoad(String prefix) {
 
     static final int MAX_PARTITIONS = 3;
 
+    private static final int SENDS_PER_TRANSACTION = 5;
+
+    /** Returns the rate of transactions that amounts to this rate of sends. */
+    static int perSecond(int sendsPerSecond) {
+        return Math.ceilDiv(sendsPerSecond, SENDS_PER_TRANSACTION);
+    }
+
     private List<String> interactiveIds() {
         return List.of(prefix + "-txn-1", prefix + "-txn-2");
     }
@@ -45,7 +52,7 @@ public record TransactionLoad(String prefix) {
     }
 
     /** Returns a factory for each producer that uses raw gRPC. */
-    public List<Function<ClientProcess, RawClient>> producers(WorkloadContext context) {
+    List<Function<ClientProcess, RawClient>> producers(WorkloadContext context) {
         List<String> victims =
                 ids().stream().filter(id -> !id.equals(atomicId())).toList();
         List<Function<ClientProcess, RawClient>> factories = new ArrayList<>();

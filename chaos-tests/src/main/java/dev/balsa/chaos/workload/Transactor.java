@@ -12,7 +12,6 @@ import dev.balsa.client.consumer.OffsetAndMetadata;
 import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.producer.RecordMetadata;
-import dev.balsa.client.serialization.ByteArraySerializer;
 import dev.balsa.simulation.engine.Randomness;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,22 +43,9 @@ final class Transactor implements Client {
         this.process = process;
         this.context = context;
         this.id = id;
-        this.producer = new BalsaProducer<>(
-                bootstrap.with(Map.of(
-                        "transactional.id",
-                        id,
-                        "transaction.timeout.ms",
-                        Integer.toString(TransactionLoad.TIMEOUT_MS),
-                        "delivery.timeout.ms",
-                        "10000",
-                        "request.timeout.ms",
-                        "3000",
-                        "max.block.ms",
-                        "5000",
-                        "client.id",
-                        "chaos-" + process)),
-                new ByteArraySerializer(),
-                new ByteArraySerializer());
+        this.producer = bootstrap.producer(
+                process,
+                Map.of("transactional.id", id, "transaction.timeout.ms", Integer.toString(TransactionLoad.TIMEOUT_MS)));
     }
 
     @Override
@@ -117,7 +103,8 @@ final class Transactor implements Client {
 
     private Sending send(long number, TopicPartition partition) {
         long[] values = context.nextValues(1);
-        PendingOperation operation = invoke(new Request.Send(partition.toString(), AckLevel.ALL, true, values, number));
+        PendingOperation operation =
+                context.invoke(process, new Request.Send(partition.toString(), AckLevel.ALL, true, values, number));
         try {
             // Without a callback, the producer would log every aborted record.
             return new Sending(
@@ -127,7 +114,7 @@ final class Transactor implements Client {
                                     partition.topic(), partition.partition(), null, RecordValue.encode(values[0])),
                             (metadata, error) -> {}));
         } catch (BalsaException e) {
-            operation.failed(failure(e));
+            operation.failed(FailedCall.of(e));
             throw e;
         }
     }
@@ -141,7 +128,7 @@ final class Transactor implements Client {
             sending.operation()
                     .failed(
                             e.getCause() instanceof BalsaException cause
-                                    ? failure(cause)
+                                    ? FailedCall.of(cause)
                                     : new FailedCall(e.toString(), false));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -150,23 +137,14 @@ final class Transactor implements Client {
     }
 
     private void record(Request request, Runnable call) {
-        PendingOperation operation = invoke(request);
+        PendingOperation operation = context.invoke(process, request);
         try {
             call.run();
             operation.succeeded(new Response.Done());
         } catch (BalsaException e) {
-            operation.failed(failure(e));
+            operation.failed(FailedCall.of(e));
             throw e;
         }
-    }
-
-    private PendingOperation invoke(Request request) {
-        return new PendingOperation(
-                context.history(), process, context.history().invoked(process, request), request);
-    }
-
-    private static FailedCall failure(BalsaException e) {
-        return new FailedCall(e.reason(), e.definitelyNotWritten());
     }
 
     @Override

@@ -1,6 +1,8 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryRecorder;
+import dev.balsa.chaos.history.Request;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.ArrayList;
@@ -49,6 +51,17 @@ public record WorkloadContext(
     /** Returns a context for records that the history does not list, whose values may therefore repeat others. */
     WorkloadContext withOwnValues() {
         return new WorkloadContext(history, topic, partitions, group, processes, new AtomicLong(1));
+    }
+
+    /** Records an invocation; call before sending the request. */
+    PendingOperation invoke(int process, Request request) {
+        return new PendingOperation(history, process, history.invoked(process, request), request);
+    }
+
+    /** Records that a process has assigned itself all partitions. */
+    void recordAssignment(int process) {
+        history.event(new HistoryEvent.Assigned(
+                process, partitions.stream().map(TopicPartition::toString).toList()));
     }
 
     /** Returns the partitions round-robin. */

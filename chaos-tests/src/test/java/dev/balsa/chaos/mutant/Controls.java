@@ -1,6 +1,7 @@
 package dev.balsa.chaos.mutant;
 
 import dev.balsa.chaos.plan.Fault;
+import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.SmokePlan;
@@ -52,8 +53,8 @@ enum Controls {
                         seed,
                         8_000,
                         List.of(
-                                new PlannedFault(1, 500, 7_000, new Fault.LyingSync(), new Target.All()),
-                                new PlannedFault(2, 5_000, 500, new Fault.PowerCut(), new Target.All())));
+                                new PlannedFault(1, 500, 7_000, Fault.of(FaultKind.LYING_SYNC), new Target.All()),
+                                new PlannedFault(2, 5_000, 500, Fault.of(FaultKind.POWER_CUT), new Target.All())));
         };
     }
 
@@ -72,7 +73,7 @@ enum Controls {
                                 number + 1,
                                 number * DURATION_MS / CRASHES,
                                 0,
-                                new Fault.CrashClient(),
+                                Fault.of(FaultKind.CRASH_CLIENT),
                                 new Target.Client(random.nextInt(1_000))))
                         .toList());
     }

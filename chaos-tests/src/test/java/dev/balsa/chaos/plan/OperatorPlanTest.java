@@ -13,9 +13,9 @@ class OperatorPlanTest {
     @Test
     void fiveHundredSeedsCoverEveryFaultAndEveryStepOfBootstrap() throws PlanFormatException {
         Set<Fault> missing = new HashSet<>();
-        OperatorScript.KINDS.forEach(kind -> missing.add(new Fault.Operator(kind)));
+        OperatorScript.KINDS.forEach(kind -> missing.add(Fault.of(kind)));
         IntStream.rangeClosed(1, OperatorPlan.BOOTSTRAP_STEPS)
-                .forEach(step -> missing.add(new Fault.BootstrapCrash(step)));
+                .forEach(step -> missing.add(Fault.of(FaultKind.BOOTSTRAP_CRASH, step)));
         for (long seed = 1; seed <= 500; seed++) {
             Plan plan = SimulatedRun.plan(seed, SimulatedOptions.OPERATOR_FAULTS);
             assertEquals(plan, PlanText.parse(PlanText.lines(plan)));

@@ -77,7 +77,8 @@ class PlanGeneratorTest {
                     .forEach(planned -> seen.add(planned.target().getClass()));
         }
         Set<Class<?>> all = new HashSet<>(Set.of(Target.class.getPermittedSubclasses()));
-        all.remove(Target.Broker.class);
+        all.addAll(Set.of(Target.Role.class.getPermittedSubclasses()));
+        all.removeAll(Set.of(Target.Role.class, Target.Broker.class));
         assertEquals(all, seen);
     }
 

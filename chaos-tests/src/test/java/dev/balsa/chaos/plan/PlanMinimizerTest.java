@@ -18,8 +18,8 @@ class PlanMinimizerTest {
             7,
             200_000,
             IntStream.range(0, 40)
-                    .mapToObj(id ->
-                            new PlannedFault(id, 1_000L + 2_000L * id, 4_000, new Fault.Loss(16), new Target.All()))
+                    .mapToObj(id -> new PlannedFault(
+                            id, 1_000L + 2_000L * id, 4_000, Fault.of(FaultKind.LOSS, 16), new Target.All()))
                     .toList());
 
     @Test
@@ -70,11 +70,13 @@ class PlanMinimizerTest {
         PlanMinimizer.Minimised small = minimise(plan -> plan.faults().stream()
                 .anyMatch(planned -> planned.id() == 12
                         && planned.durationMs() >= 900
-                        && planned.fault() instanceof Fault.Loss(int percent)
-                        && percent >= 3
+                        && planned.fault().get(Parameter.PERCENT) >= 3
                         && !(planned.target() instanceof Target.One)));
         assertEquals(
-                new Plan(7, 2_000, List.of(new PlannedFault(12, 0, 1_000, new Fault.Loss(4), new Target.Minority(0)))),
+                new Plan(
+                        7,
+                        2_000,
+                        List.of(new PlannedFault(12, 0, 1_000, Fault.of(FaultKind.LOSS, 4), new Target.Minority(0)))),
                 small.smallest());
     }
 

@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -71,7 +73,12 @@ class PlanTextTest {
         Set<Class<?>> targets = plan.faults().stream()
                 .map(planned -> planned.target().getClass())
                 .collect(Collectors.toSet());
-        assertEquals(Set.of(Target.class.getPermittedSubclasses()), targets);
+        assertEquals(
+                Stream.of(Target.class, Target.Role.class)
+                        .flatMap(type -> Arrays.stream(type.getPermittedSubclasses()))
+                        .filter(Class::isRecord)
+                        .collect(Collectors.toSet()),
+                targets);
     }
 
     @Test
@@ -89,7 +96,8 @@ class PlanTextTest {
     void commentsAndEmptyLinesAreSkipped() throws PlanFormatException {
         Plan plan = PlanText.parse(
                 List.of("# by hand", "", "balsa-plan 1", "duration 5ms", "  7 at 0ms for 1ms kill all  "));
-        assertEquals(new Plan(0, 5, List.of(new PlannedFault(7, 0, 1, new Fault.Kill(), new Target.All()))), plan);
+        assertEquals(
+                new Plan(0, 5, List.of(new PlannedFault(7, 0, 1, Fault.of(FaultKind.KILL), new Target.All()))), plan);
     }
 
     @ParameterizedTest
@@ -100,7 +108,7 @@ class PlanTextTest {
                     1 at 0ms for 1ms loss(101) all        | loss takes 0 to 100, not 101
                     1 at 0ms for 1ms loss(x) all          | not a number: x
                     1 at 0ms for 1ms kill(3) all          | kill takes 0 arguments, not 1
-                    1 at 0ms for 1ms one-way-cut(up) all  | one-way-cut goes in or out
+                    1 at 0ms for 1ms one-way-cut(up) all  | one-way-cut takes in or out, not up
                     1 at 0ms for 1ms kill leader()        | leader needs a name
                     1 at 0ms for 1ms kill client(1)       | kill cannot have the target client(1)
                     1 at 0ms for 1ms crash-client all     | crash-client cannot have the target all

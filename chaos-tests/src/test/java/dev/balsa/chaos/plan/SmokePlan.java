@@ -31,14 +31,14 @@ public final class SmokePlan {
         SplittableRandom random = new SplittableRandom(seed);
         List<Step> steps = shuffled(
                 List.of(
-                        new Step(new Fault.Cut(), FAULT_MS, leader(random, partitions)),
-                        new Step(new Fault.Cut(), FAULT_MS, leader(random, partitions)),
-                        new Step(new Fault.Kill(), DOWN_MS, leader(random, partitions)),
-                        new Step(new Fault.Pause(), FAULT_MS, leader(random, partitions)),
-                        new Step(new Fault.Isolate(), FAULT_MS, coordinator(random, partitions, groups))),
+                        new Step(Fault.of(FaultKind.CUT), FAULT_MS, leader(random, partitions)),
+                        new Step(Fault.of(FaultKind.CUT), FAULT_MS, leader(random, partitions)),
+                        new Step(Fault.of(FaultKind.KILL), DOWN_MS, leader(random, partitions)),
+                        new Step(Fault.of(FaultKind.PAUSE), FAULT_MS, leader(random, partitions)),
+                        new Step(Fault.of(FaultKind.ISOLATE), FAULT_MS, coordinator(random, partitions, groups))),
                 random);
         // Keep the power cut away from the end, so that later traffic exposes any data loss.
-        steps.add(random.nextInt(steps.size() - 1), new Step(new Fault.PowerCut(), DOWN_MS, new Target.All()));
+        steps.add(random.nextInt(steps.size() - 1), new Step(Fault.of(FaultKind.POWER_CUT), DOWN_MS, new Target.All()));
         List<PlannedFault> faults = new ArrayList<>();
         long beginMs = 0;
         for (int i = 0; i < steps.size(); i++) {
@@ -50,7 +50,7 @@ public final class SmokePlan {
                     2 * i + 2,
                     atMs + random.nextLong(FAULT_MS),
                     0,
-                    new Fault.CrashClient(),
+                    Fault.of(FaultKind.CRASH_CLIENT),
                     new Target.Client(random.nextInt(PICKS))));
         }
         return new Plan(seed, beginMs, faults);

@@ -30,9 +30,9 @@ class SwarmPlanTest {
             long rightFromMs = 0;
             for (PlannedFault planned :
                     SimulatedRun.plan(seed, SimulatedOptions.SWARM).faults()) {
-                if (planned.fault() instanceof Fault.WrongClock clock) {
+                if (planned.fault().kind() == FaultKind.WRONG_CLOCK) {
                     assertTrue(planned.atMs() >= rightFromMs, "seed " + seed);
-                    rightFromMs = clock.isCorrected() ? planned.endMs() : Long.MAX_VALUE;
+                    rightFromMs = planned.fault().is(Parameter.CORRECTED) ? planned.endMs() : Long.MAX_VALUE;
                 }
             }
         }

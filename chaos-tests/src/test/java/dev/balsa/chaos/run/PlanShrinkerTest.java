@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.check.Anomaly;
-import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanFormatException;
@@ -145,6 +144,6 @@ class PlanShrinkerTest {
         List<String> text = PlanShrinker.regression(plan, ANOMALIES, "found by a test");
         assertEquals(plan, PlanText.parse(text));
         assertTrue(text.contains("# breaks lost-write, unread"), text::toString);
-        assertTrue(plan.faults().get(1).fault() instanceof Fault.LyingSync);
+        assertEquals(FaultKind.LYING_SYNC, plan.faults().get(1).fault().kind());
     }
 }

@@ -9,6 +9,7 @@ import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.chaos.plan.Fault;
+import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
@@ -29,7 +30,7 @@ class BrokenLinkTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
     void stableOffsetsKeepAdvancing(int connectedBroker) throws IOException {
-        var bridge = new PlannedFault(1, 0, FAULT_MS, new Fault.Bridge(), new Target.Broker(connectedBroker));
+        var bridge = new PlannedFault(1, 0, FAULT_MS, Fault.of(FaultKind.BRIDGE), new Target.Broker(connectedBroker));
         SimulatedResult result = SimulatedRun.run(
                 1,
                 SimulatedOptions.DEFAULT

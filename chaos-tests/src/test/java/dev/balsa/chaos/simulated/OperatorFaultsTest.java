@@ -29,8 +29,8 @@ class OperatorFaultsTest {
     @ParameterizedTest
     @MethodSource("kinds")
     void onlyARollbackWithoutAWitnessLosesRecords(FaultKind kind) {
-        SimulatedResult result = SimulatedRun.run(
-                1, with(new PlannedFault(1, 0, 2_000, new Fault.Operator(kind), new Target.Leader("orders-0"))));
+        SimulatedResult result =
+                SimulatedRun.run(1, with(new PlannedFault(1, 0, 2_000, Fault.of(kind), new Target.Leader("orders-0"))));
         assertTrue(result.passed(), result::toString);
         assertEquals(
                 kind == FaultKind.RESTORE_WITHOUT_WITNESS, result.checkResult().reportedLosses() > 0, result::toString);
@@ -38,7 +38,7 @@ class OperatorFaultsTest {
 
     @Test
     void fiveBrokersRecoverFromARollbackWithoutAWitness() {
-        Fault restore = new Fault.Operator(FaultKind.RESTORE_WITHOUT_WITNESS);
+        Fault restore = Fault.of(FaultKind.RESTORE_WITHOUT_WITNESS);
         SimulatedResult result = SimulatedRun.run(
                 1,
                 with(new PlannedFault(1, 0, 2_000, restore, new Target.Leader("orders-0")))
@@ -49,8 +49,7 @@ class OperatorFaultsTest {
     @Test
     void everyDiskIsWipedInTurnGatedOnlyByHealth() {
         PlannedFault[] wipes = IntStream.rangeClosed(1, 3)
-                .mapToObj(id ->
-                        new PlannedFault(id, 0, 0, new Fault.Operator(FaultKind.WIPE_DISK), new Target.Broker(id)))
+                .mapToObj(id -> new PlannedFault(id, 0, 0, Fault.of(FaultKind.WIPE_DISK), new Target.Broker(id)))
                 .toArray(PlannedFault[]::new);
         SimulatedResult result = SimulatedRun.run(2, with(wipes));
         assertTrue(result.passed(), result::toString);
@@ -66,7 +65,8 @@ class OperatorFaultsTest {
                 steps > 0 && steps <= OperatorPlan.BOOTSTRAP_STEPS,
                 "BOOTSTRAP_STEPS must cover " + steps + " operations");
         IntStream.rangeClosed(1, (int) steps).parallel().forEach(step -> {
-            PlannedFault crash = new PlannedFault(1, 0, 0, new Fault.BootstrapCrash(step), new Target.Broker(broker));
+            PlannedFault crash =
+                    new PlannedFault(1, 0, 0, Fault.of(FaultKind.BOOTSTRAP_CRASH, step), new Target.Broker(broker));
             assertDoesNotThrow(() -> SimulatedRun.bootstrap(step, with(crash)), "seed and step " + step);
         });
     }

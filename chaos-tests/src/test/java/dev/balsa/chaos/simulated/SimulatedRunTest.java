@@ -8,6 +8,7 @@ import dev.balsa.chaos.check.Anomaly;
 import dev.balsa.chaos.check.Verdict;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.plan.Fault;
+import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
@@ -94,8 +95,8 @@ class SimulatedRunTest {
     @Test
     void detectsDataLossWhenFsyncIsSkipped() {
         List<PlannedFault> faults = List.of(
-                new PlannedFault(1, 496, 0, new Fault.LyingSync(), new Target.All()),
-                new PlannedFault(2, 500, 500, new Fault.PowerCut(), new Target.All()));
+                new PlannedFault(1, 496, 0, Fault.of(FaultKind.LYING_SYNC), new Target.All()),
+                new PlannedFault(2, 500, 500, Fault.of(FaultKind.POWER_CUT), new Target.All()));
         Set<Anomaly> found = EnumSet.noneOf(Anomaly.class);
         for (long seed = 1; seed <= MAX_LYING_RUNS && !found.contains(Anomaly.LOST_WRITE); seed++) {
             SimulatedResult result = SimulatedRun.run(

@@ -24,7 +24,7 @@ final class BrokerLauncher {
         ProcessHandle process = cluster.start(brokerId);
         started.add(brokerId);
         terminal.progress("broker " + brokerId + " starting on "
-                + cluster.layout().endpoint(brokerId) + ", pid " + process.pid());
+                + cluster.layout().ports().endpoint(brokerId) + ", pid " + process.pid());
     }
 
     boolean hasStarted(int brokerId) {

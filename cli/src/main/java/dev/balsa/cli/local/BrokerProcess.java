@@ -8,11 +8,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
-/** Starts and stops the OS process of a local broker. */
-final class BrokerProcess {
+/**
+ * Starts, signals and stops the OS process of a broker on this machine. Its directory holds the configuration, the log
+ * and the PID file, so a later command finds a broker that an earlier one started.
+ */
+public final class BrokerProcess {
     static final String LOG_FILE = "server.log";
+
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(60);
     /**
      * Shields the broker from Ctrl-C and hangup in the terminal that ran {@code balsa up}. It ignores the signals
      * instead of starting a new session: Linux gives each session an equal CPU share, so one broker's low-priority JIT
@@ -23,51 +29,85 @@ final class BrokerProcess {
     private final Path directory;
     private final PidFile pidFile;
 
-    BrokerProcess(Path directory) {
+    public BrokerProcess(Path directory) {
         this.directory = directory;
         this.pidFile = PidFile.in(directory);
     }
 
-    Optional<ProcessHandle> running() throws IOException {
+    /** Returns the broker's process, if it still runs. */
+    public Optional<ProcessHandle> running() throws IOException {
         return pidFile.running();
     }
 
     /** Starts the broker in the background, detached from this terminal. */
-    ProcessHandle start(List<String> serverCommand, Path config) throws IOException {
+    ProcessHandle startDetached(List<String> serverCommand) throws IOException {
         List<String> command = new ArrayList<>(DETACHED);
         command.addAll(serverCommand);
-        command.add(config.toString());
-        ProcessBuilder builder = new ProcessBuilder(command);
-        builder.environment()
-                .put(BrokerLogging.FILE_VARIABLE, log().toAbsolutePath().toString());
-        Process process = builder.redirectInput(
-                        ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
+        return start(command, Map.of(BrokerLogging.FILE_VARIABLE, log().toString()))
+                .toHandle();
+    }
+
+    /**
+     * Starts the broker as a child of this process, with its output appended to {@link #log}.
+     *
+     * @param serverCommand the command line up to its last argument, which is {@link #config}
+     * @param environment variables to add
+     */
+    public Process start(List<String> serverCommand, Map<String, String> environment) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(serverCommand));
+        builder.command().add(config().toString());
+        builder.environment().putAll(environment);
+        Process process = builder.redirectInput(Path.of("/dev/null").toFile())
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()))
                 .redirectErrorStream(true)
                 .start();
-        ProcessHandle handle = process.toHandle();
-        pidFile.write(handle);
-        return handle;
+        pidFile.write(process.toHandle());
+        return process;
     }
 
     /** Sends SIGTERM, then SIGKILL if the timeout elapses. Returns whether SIGKILL was needed. */
-    boolean stop(ProcessHandle process, Duration timeout) throws IOException {
+    public boolean stop(ProcessHandle process, Duration timeout) throws IOException {
         process.destroy();
         boolean forced = !Processes.awaitExit(process, timeout);
         if (forced) {
-            process.destroyForcibly();
-            if (!Processes.awaitExit(process, timeout)) {
-                throw new CommandFailure(
-                        ExitCode.FAILED,
-                        "process " + process.pid() + " is still running after SIGKILL",
-                        "check that it belongs to this user and that the disk of " + directory + " responds");
-            }
+            kill(process, timeout);
         }
         pidFile.delete();
         return forced;
     }
 
-    Path log() {
-        return directory.resolve(LOG_FILE);
+    /** Sends SIGKILL if the broker is running, and waits until it has released its files and ports. */
+    public void kill() throws IOException {
+        Optional<ProcessHandle> process = running();
+        if (process.isPresent()) {
+            kill(process.get(), KILL_TIMEOUT);
+        }
+    }
+
+    private void kill(ProcessHandle process, Duration timeout) throws IOException {
+        process.destroyForcibly();
+        if (!Processes.awaitExit(process, timeout)) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "process " + process.pid() + " is still running after SIGKILL",
+                    "check that it belongs to this user and that the disk of " + directory + " responds");
+        }
+    }
+
+    /** @param name a signal without the prefix SIG, such as {@code STOP} */
+    public static void signal(ProcessHandle process, String name) throws IOException {
+        // The shell built-in, because minimal systems have no kill program.
+        Process kill = new ProcessBuilder("/bin/sh", "-c", "kill -" + name + " " + process.pid()).start();
+        if (kill.onExit().join().exitValue() != 0) {
+            throw new IOException("cannot send SIG" + name + " to process " + process.pid());
+        }
+    }
+
+    public Path config() {
+        return directory.toAbsolutePath().resolve("broker.properties");
+    }
+
+    public Path log() {
+        return directory.toAbsolutePath().resolve(LOG_FILE);
     }
 }

@@ -7,7 +7,6 @@ import java.io.Reader;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -18,8 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The brokers and ports of a local cluster, stored in its {@code cluster.properties}.
  *
- * @param port client port of broker 1; further brokers use consecutive ports, peer ports are 100 higher, HTTP ports
- *     200 and Kafka ports 300
+ * @param port the first of the {@link LocalPorts}
  * @param controllers the controller voters, as {@code id@host:port}
  * @param secure whether the brokers use TLS and authentication
  */
@@ -28,9 +26,6 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
     static final int DEFAULT_PORT = 9092;
     static final int MAX_BROKERS = 32;
 
-    private static final int PEER_PORT_OFFSET = 100;
-    private static final int HTTP_PORT_OFFSET = 200;
-    private static final int KAFKA_PORT_OFFSET = 300;
     private static final String FILE = "cluster.properties";
 
     static @Nullable ClusterLayout load(Path directory) throws IOException {
@@ -91,39 +86,12 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
         return directory.resolve("broker-" + brokerId);
     }
 
-    String endpoint(int brokerId) {
-        return "127.0.0.1:" + (port + brokerId - 1);
-    }
-
-    String peerEndpoint(int brokerId) {
-        return peerEndpoint(port, brokerId);
-    }
-
-    static String peerEndpoint(int port, int brokerId) {
-        return "127.0.0.1:" + (port + PEER_PORT_OFFSET + brokerId - 1);
-    }
-
-    String httpEndpoint(int brokerId) {
-        return "127.0.0.1:" + (port + HTTP_PORT_OFFSET + brokerId - 1);
-    }
-
-    String kafkaEndpoint(int brokerId) {
-        return "127.0.0.1:" + (port + KAFKA_PORT_OFFSET + brokerId - 1);
+    LocalPorts ports() {
+        return new LocalPorts(port);
     }
 
     String bootstrap() {
-        return brokerIds().stream().map(this::endpoint).collect(Collectors.joining(","));
-    }
-
-    List<Integer> allPorts() {
-        List<Integer> ports = new ArrayList<>();
-        for (int brokerId : brokerIds()) {
-            ports.add(port + brokerId - 1);
-            ports.add(port + PEER_PORT_OFFSET + brokerId - 1);
-            ports.add(port + HTTP_PORT_OFFSET + brokerId - 1);
-            ports.add(port + KAFKA_PORT_OFFSET + brokerId - 1);
-        }
-        return ports;
+        return brokerIds().stream().map(ports()::endpoint).collect(Collectors.joining(","));
     }
 
     private static String text(Properties values, String key, Path file) {

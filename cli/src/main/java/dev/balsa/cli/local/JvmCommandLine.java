@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the command line for a child JVM with the same class path. */
-enum JvmCommandLine {
+public enum JvmCommandLine {
     /** A broker; its only argument is the configuration file. */
     SERVER("server", BrokerMain.class.getName()),
     /** Every other command. */
@@ -49,23 +49,40 @@ enum JvmCommandLine {
         return home == null ? null : Path.of(home, "cache");
     }
 
-    private List<String> withOption(@Nullable String option) {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    /**
+     * Returns the start of a command line: the JVM, and the installation's options for this program.
+     *
+     * @param otherwise the options to use when not running from an installation
+     */
+    public List<String> jvm(String... otherwise) {
         String home = System.getProperty("balsa.home");
-        if (home != null) {
-            command.add("@" + Path.of(home, "conf", name + ".options"));
-            command.add("-Dbalsa.home=" + home);
-            command.add("-Djava.library.path=" + Path.of(home, "cache"));
-        } else {
-            // Test clusters are too short-lived for the C2 compiler to repay the CPU time that it takes from them.
-            command.add("-XX:TieredStopAtLevel=1");
-            command.addAll(List.of("-Xms96m", "-Xmx1g", "--enable-native-access=ALL-UNNAMED"));
-            command.add("--sun-misc-unsafe-memory-access=allow");
-            String archive = System.getProperty("balsa.class.archive");
-            if (archive != null && option == null) {
-                command.add("-XX:SharedArchiveFile=" + archive);
-            }
+        return home == null
+                ? java(otherwise)
+                : List.of(
+                        executable(),
+                        "@" + Path.of(home, "conf", name + ".options"),
+                        "-Dbalsa.home=" + home,
+                        "-Djava.library.path=" + Path.of(home, "cache"));
+    }
+
+    /** Returns this JVM's executable with these options, and those that Balsa's libraries need. */
+    public static List<String> java(String... options) {
+        List<String> command = new ArrayList<>(
+                List.of(executable(), "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
+        command.addAll(List.of(options));
+        return List.copyOf(command);
+    }
+
+    private static String executable() {
+        return Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    }
+
+    private List<String> withOption(@Nullable String option) {
+        // Test clusters are too short-lived for the C2 compiler to repay the CPU time that it takes from them.
+        List<String> command = new ArrayList<>(jvm("-XX:TieredStopAtLevel=1", "-Xms96m", "-Xmx1g"));
+        String archive = System.getProperty("balsa.class.archive");
+        if (archive != null && option == null && cacheDirectory() == null) {
+            command.add("-XX:SharedArchiveFile=" + archive);
         }
         if (Runtime.version().feature() > TESTED_JDK) {
             // A later JDK may have dropped some of the tuning options.

@@ -64,10 +64,10 @@ final class LocalCluster {
         int count = spec.brokers() == 0 ? ClusterLayout.DEFAULT_BROKERS : spec.brokers();
         int firstPort = spec.port() == 0 ? ClusterLayout.DEFAULT_PORT : spec.port();
         List<String> controllers = IntStream.rangeClosed(1, ClusterLayout.controllersFor(count))
-                .mapToObj(id -> id + "@" + ClusterLayout.peerEndpoint(firstPort, id))
+                .mapToObj(id -> id + "@" + new LocalPorts(firstPort).peerEndpoint(id))
                 .toList();
         ClusterLayout layout = new ClusterLayout(directory, count, firstPort, controllers, spec.secure());
-        requireFreePorts(layout.allPorts());
+        requireFreePorts(layout.ports().all(count));
         Files.createDirectories(directory);
         if (layout.secure()) {
             layout.security().create(List.of("localhost", "127.0.0.1", "::1"), layout.bootstrap());
@@ -181,8 +181,8 @@ final class LocalCluster {
         lines.add("node.id=" + brokerId);
         lines.add("process.roles=" + (controller ? "controller,broker" : "broker"));
         lines.add(votersOption(layout));
-        lines.add("listener=" + layout.endpoint(brokerId));
-        lines.add("peer.listener=" + layout.peerEndpoint(brokerId));
+        lines.add("listener=" + layout.ports().endpoint(brokerId));
+        lines.add("peer.listener=" + layout.ports().peerEndpoint(brokerId));
         lines.add("log.dir=" + data.toAbsolutePath());
         if (configs.keySet().stream().noneMatch(key -> key.startsWith("journal."))) {
             lines.add("journal.preallocate=false");
@@ -191,16 +191,16 @@ final class LocalCluster {
             lines.add(AUTO_CREATE_TOPICS + "=true");
         }
         if (!configs.containsKey(HTTP_LISTENER)) {
-            lines.add(HTTP_LISTENER + "=" + layout.httpEndpoint(brokerId));
+            lines.add(HTTP_LISTENER + "=" + layout.ports().httpEndpoint(brokerId));
         }
         if (!configs.containsKey(KAFKA_LISTENER)) {
-            lines.add(KAFKA_LISTENER + "=" + layout.kafkaEndpoint(brokerId));
+            lines.add(KAFKA_LISTENER + "=" + layout.ports().kafkaEndpoint(brokerId));
         }
         Map<String, String> options =
                 new LinkedHashMap<>(layout.secure() ? layout.security().brokerOptions() : Map.of());
         options.putAll(configs);
         options.forEach((key, value) -> lines.add(key + "=" + value));
-        DurableFile.write(home.resolve("broker.properties"), String.join("\n", lines) + "\n");
+        DurableFile.write(new BrokerProcess(home).config(), String.join("\n", lines) + "\n");
     }
 
     ClusterLayout layout() {
@@ -221,9 +221,10 @@ final class LocalCluster {
             // Written by a version without an HTTP listener.
             DurableFile.write(
                     config,
-                    Files.readString(config) + "\n" + HTTP_LISTENER + "=" + layout.httpEndpoint(brokerId) + "\n");
+                    Files.readString(config) + "\n" + HTTP_LISTENER + "="
+                            + layout.ports().httpEndpoint(brokerId) + "\n");
         }
-        return process(brokerId).start(serverCommand, config);
+        return process(brokerId).startDetached(serverCommand);
     }
 
     /** Returns the addresses of the brokers' Kafka listeners, omitting disabled ones. */
@@ -274,7 +275,7 @@ final class LocalCluster {
     }
 
     private Path configFile(int brokerId) {
-        return layout.brokerDirectory(brokerId).toAbsolutePath().resolve("broker.properties");
+        return process(brokerId).config();
     }
 
     BrokerProcess process(int brokerId) {

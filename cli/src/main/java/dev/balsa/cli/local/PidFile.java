@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * read at startup, which shifts whenever the wall clock is set. With absolute times, a later JVM could miss a running
  * broker and start a second one.
  */
-public final class PidFile {
+final class PidFile {
     private static final long FIRST_PROCESS = 1;
     private static final Pattern CONTENT = Pattern.compile("(\\d{1,9}) (-?\\d{1,18})");
 
@@ -29,17 +29,17 @@ public final class PidFile {
     }
 
     /** @param brokerDirectory the broker's directory in the local cluster */
-    public static PidFile in(Path brokerDirectory) {
+    static PidFile in(Path brokerDirectory) {
         return new PidFile(brokerDirectory.resolve("pid"));
     }
 
     /** Records the broker's process. */
-    public void write(ProcessHandle process) throws IOException {
+    void write(ProcessHandle process) throws IOException {
         Files.writeString(file, process.pid() + " " + started(process).toMillis() + System.lineSeparator());
     }
 
     /** The broker's process, if it still runs. */
-    public Optional<ProcessHandle> running() throws IOException {
+    Optional<ProcessHandle> running() throws IOException {
         if (!Files.exists(file)) {
             return Optional.empty();
         }

@@ -41,7 +41,7 @@ final class ReadinessWaiter {
         for (int id : cluster.members()) {
             await(id, deadlineNanos);
             terminal.progress("broker " + id
-                    + (isMember(id) ? " is ready on " + cluster.layout().endpoint(id) : " was decommissioned"));
+                    + (isMember(id) ? " is ready on " + cluster.layout().ports().endpoint(id) : " was decommissioned"));
         }
     }
 
@@ -52,7 +52,7 @@ final class ReadinessWaiter {
             LockSupport.parkNanos(POLL_NANOS);
         }
         ManagedChannel channel = GrpcChannels.builder(
-                        cluster.layout().endpoint(brokerId),
+                        cluster.layout().ports().endpoint(brokerId),
                         ClientSecurity.of(cluster.layout().clientOptions()))
                 .disableRetry()
                 .build();
@@ -97,7 +97,7 @@ final class ReadinessWaiter {
     }
 
     private boolean isListening(int brokerId) {
-        String endpoint = cluster.layout().endpoint(brokerId);
+        String endpoint = cluster.layout().ports().endpoint(brokerId);
         int colon = endpoint.lastIndexOf(':');
         try (Socket probe = new Socket()) {
             probe.connect(

@@ -4,7 +4,6 @@ import dev.balsa.cli.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
@@ -48,7 +47,7 @@ public final class RehearseCommand implements Callable<Integer> {
         List<Integer> brokers = cluster.layout().brokerIds();
         // Train on a restart, which covers journal recovery as well as the election that a first start needs.
         for (int id : brokers) {
-            kill(cluster, id);
+            cluster.process(id).kill();
         }
         cluster.start(brokers.getFirst(), JvmCommandLine.SERVER.recording(serverCache));
         status = run(List.of(
@@ -62,7 +61,7 @@ public final class RehearseCommand implements Callable<Integer> {
             return status;
         }
         // Train on a failover too, or shared threads would have to load its classes during a real one.
-        kill(cluster, brokers.getLast());
+        cluster.process(brokers.getLast()).kill();
         return run(List.of(produce("after", lines)));
     }
 
@@ -72,17 +71,6 @@ public final class RehearseCommand implements Callable<Integer> {
 
     private static List<String> produce(String topic, Path lines) {
         return List.of("produce", topic, "--file", lines.toString(), "--acks", "all");
-    }
-
-    private static void kill(LocalCluster cluster, int brokerId) throws IOException {
-        ProcessHandle broker = cluster.running(brokerId).orElse(null);
-        if (broker == null) {
-            return;
-        }
-        broker.destroyForcibly();
-        if (!Processes.awaitExit(broker, Duration.ofSeconds(30))) {
-            throw new IOException("broker " + brokerId + " is still running after SIGKILL");
-        }
     }
 
     private int run(List<List<String>> commands) {

@@ -11,12 +11,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -54,7 +52,7 @@ public final class SpeedUpCommand implements Callable<Integer> {
             install(directory.resolve("new/server.aot"), serverCache);
             install(directory.resolve("new/cli.aot"), cliCache);
         } finally {
-            delete(directory);
+            Directories.delete(directory);
         }
         terminal.line("brokers and commands now use the startup cache in " + cacheDirectory);
         return ExitCode.OK;
@@ -111,14 +109,5 @@ public final class SpeedUpCommand implements Callable<Integer> {
                     "use JDK 25, or continue without the cache; only startup is slower");
         }
         Files.copy(generated, cache, StandardCopyOption.REPLACE_EXISTING);
-    }
-
-    private static void delete(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            List<Path> deepestFirst = files.sorted(Comparator.reverseOrder()).toList();
-            for (Path file : deepestFirst) {
-                Files.delete(file);
-            }
-        }
     }
 }

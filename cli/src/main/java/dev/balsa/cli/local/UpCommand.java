@@ -105,7 +105,7 @@ public final class UpCommand implements Callable<Integer> {
             BrokerLauncher launcher,
             List<String> httpUrls,
             List<String> kafka) {
-        String bootstrap = members.stream().map(layout::endpoint).collect(Collectors.joining(","));
+        String bootstrap = members.stream().map(layout.ports()::endpoint).collect(Collectors.joining(","));
         terminal.line(
                 launcher.isEmpty()
                         ? members.size() + " brokers are already running: " + bootstrap

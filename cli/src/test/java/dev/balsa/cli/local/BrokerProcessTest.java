@@ -18,6 +18,9 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class BrokerProcessTest {
+    /** Ignores the configuration file, which becomes its {@code $0}. */
+    private static final List<String> SLEEPER = List.of("sh", "-c", "exec sleep 60");
+
     private static final int SESSION = 3;
     private static final int START = 19;
     private static final long TICKS_PER_SECOND = 100;
@@ -30,7 +33,7 @@ class BrokerProcessTest {
     @EnabledOnOs(OS.LINUX)
     void keepsParentSessionAndIgnoresTerminalSignals() throws IOException {
         BrokerProcess broker = new BrokerProcess(directory);
-        ProcessHandle process = broker.start(List.of("sleep"), Path.of("60"));
+        ProcessHandle process = broker.startDetached(SLEEPER);
         try {
             Path name = Path.of("/proc", Long.toString(process.pid()), "comm");
             await("the shell to become the broker")
@@ -49,7 +52,7 @@ class BrokerProcessTest {
     @EnabledOnOs(OS.LINUX)
     void pidFileIsIndependentOfWallClock() throws IOException {
         BrokerProcess broker = new BrokerProcess(directory);
-        ProcessHandle process = broker.start(List.of("sleep"), Path.of("60"));
+        ProcessHandle process = broker.startDetached(SLEEPER);
         try {
             long ticks = startTicks(process) - startTicks(ProcessHandle.of(1).orElseThrow());
             assertEquals(

@@ -17,6 +17,7 @@ import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.workload.Bootstrap;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
+import dev.balsa.chaos.workload.WorkloadContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,11 +89,10 @@ class LoadTest {
         try (Load load = new Load(
                 LoadKind.all(),
                 new Bootstrap(cluster.bootstrap(), Map.of()),
-                history,
-                "load",
-                PARTITIONS,
-                20,
-                "load-group")) {
+                "",
+                WorkloadContext.of(history, "load", PARTITIONS, "load-group"),
+                List.of(),
+                20)) {
             history.event(new HistoryEvent.PhaseBegan(Phase.QUIET));
             load.start();
             long startNanos = System.nanoTime();

@@ -53,6 +53,14 @@ class VerifyTest {
             assertTrue(out.toString().contains("broker 2: healed ["), out::toString);
             assertEquals(ExitCode.USAGE, run("chaos", "fault", "inject", "2", "flood", "-b", bootstrap));
             assertEquals(ExitCode.NOT_FOUND, run("chaos", "fault", "inject", "9", "pause", "-b", bootstrap));
+
+            assertEquals(
+                    ExitCode.OK,
+                    run("chaos", "fault", "inject", "3", "delay-syncs", "--ms", "5", "-b", bootstrap, "--for", "600"));
+            cluster.kill(1);
+            assertEquals(ExitCode.UNAVAILABLE, run("chaos", "fault", "heal", "-b", bootstrap));
+            assertTrue(out.toString().matches("(?s).*broker 3: healed \\[\\d+].*"), out::toString);
+            assertTrue(out.toString().contains("broker 1 at " + cluster.endpoint(1)), out::toString);
         }
     }
 

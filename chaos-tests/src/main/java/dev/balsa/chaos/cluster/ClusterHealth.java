@@ -1,0 +1,52 @@
+package dev.balsa.chaos.cluster;
+
+import dev.balsa.client.BalsaException;
+import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.ClusterDescription;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+
+/** Waits for a cluster of real brokers to become healthy. */
+public final class ClusterHealth {
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** Runs before each check. */
+    public interface Upkeep {
+        void run() throws IOException;
+    }
+
+    private ClusterHealth() {}
+
+    /** Holds once this many brokers are alive, and every partition has a leader and is fully replicated. */
+    public static Predicate<ClusterDescription> isComplete(int brokers) {
+        return now -> now.brokers().size() == brokers && now.isHealthy();
+    }
+
+    /** @throws IOException on a timeout, with the last observed state */
+    public static void await(BalsaAdmin admin, Duration timeout, Predicate<ClusterDescription> isHealthy, Upkeep upkeep)
+            throws IOException {
+        long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        String last = "no response";
+        while (System.nanoTime() - deadlineNanos < 0) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw new InterruptedIOException("Interrupted while waiting for a healthy cluster");
+            }
+            upkeep.run();
+            try {
+                ClusterDescription now = admin.describeCluster();
+                if (isHealthy.test(now)) {
+                    return;
+                }
+                last = now.toString();
+            } catch (BalsaException e) {
+                last = String.valueOf(e.getMessage());
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+        throw new IOException("The cluster did not become healthy within " + timeout.toMillis() + " ms: " + last);
+    }
+}
