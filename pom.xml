@@ -41,8 +41,10 @@
     <balsa.lint>all,-processing,-serial,-classfile,-path</balsa.lint>
     <balsa.test.heap>1g</balsa.test.heap>
     <balsa.test.args></balsa.test.args>
-    <!-- JUnit tags that Surefire skips. The profile "long" clears it. -->
-    <excludedGroups>long</excludedGroups>
+    <!-- The number of JVMs that run the test classes of a module. -->
+    <balsa.test.forks>2</balsa.test.forks>
+    <!-- JUnit tags that Surefire skips; see the profiles "long" and "full". -->
+    <excludedGroups>long,full</excludedGroups>
 
     <archunit.version>1.5.0</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
@@ -486,20 +488,11 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <forkCount>1</forkCount>
+            <forkCount>${balsa.test.forks}</forkCount>
             <reuseForks>true</reuseForks>
             <trimStackTrace>false</trimStackTrace>
-            <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xmx${balsa.test.heap} -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} ${balsa.test.args}</argLine>
-          </configuration>
-        </plugin>
-        <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
-          <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
-          <configuration>
-            <forkCount>1</forkCount>
-            <trimStackTrace>false</trimStackTrace>
-            <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xmx${balsa.test.heap} ${balsa.test.args}</argLine>
+            <!-- Test JVMs exit too soon to benefit from the C2 compiler. -->
+            <argLine>-XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xmx${balsa.test.heap} -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} ${balsa.test.args}</argLine>
           </configuration>
         </plugin>
 
@@ -586,6 +579,13 @@
     <!-- Adds the tests that are slow or need root. -->
     <profile>
       <id>long</id>
+      <properties>
+        <excludedGroups>full</excludedGroups>
+      </properties>
+    </profile>
+    <!-- Adds the slowest tests as well. -->
+    <profile>
+      <id>full</id>
       <properties>
         <excludedGroups/>
       </properties>

@@ -13,6 +13,11 @@
   <artifactId>balsa-broker</artifactId>
   <name>Balsa broker: broker</name>
 
+  <properties>
+    <!-- Tests of in-process clusters mostly wait. -->
+    <balsa.test.forks>3</balsa.test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.balsa</groupId>

@@ -13,11 +13,6 @@
   <artifactId>balsa-chaos-tests</artifactId>
   <name>Balsa chaos-tests: fault injection against real clusters</name>
 
-  <properties>
-    <!-- Disables the C2 compiler, which would compete with the brokers for CPU. See ClassArchive for the property. -->
-    <balsa.test.args>-XX:TieredStopAtLevel=1 -Dbalsa.test.archive.dir=target/class-archive</balsa.test.args>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.balsa</groupId>

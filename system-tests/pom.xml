@@ -14,8 +14,10 @@
   <name>Balsa system-tests: tests of the product on real processes</name>
 
   <properties>
-    <!-- Disables the C2 compiler, which would compete with the brokers for CPU. See ClassArchive for the property. -->
-    <balsa.test.args>-XX:TieredStopAtLevel=1 -Dbalsa.test.archive.dir=target/class-archive</balsa.test.args>
+    <!-- One cluster at a time. -->
+    <balsa.test.forks>1</balsa.test.forks>
+    <!-- See ClassArchive. -->
+    <balsa.test.args>-Dbalsa.test.archive.dir=target/class-archive</balsa.test.args>
   </properties>
 
   <dependencies>

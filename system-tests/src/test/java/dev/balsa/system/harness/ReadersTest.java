@@ -1,8 +1,10 @@
-package dev.balsa.chaos.junit;
+package dev.balsa.system.harness;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.balsa.chaos.junit.BalsaCluster;
+import dev.balsa.chaos.junit.TestCluster;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.NewTopic;

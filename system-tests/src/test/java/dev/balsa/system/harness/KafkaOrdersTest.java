@@ -1,7 +1,9 @@
-package dev.balsa.chaos.junit;
+package dev.balsa.system.harness;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.chaos.junit.BalsaCluster;
+import dev.balsa.chaos.junit.TestCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
