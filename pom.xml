@@ -555,8 +555,25 @@
               </rules>
             </configuration>
           </execution>
+          <execution>
+            <id>formatter-jdk</id>
+            <inherited>false</inherited>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <fail>false</fail>
+              <rules>
+                <requireJavaVersion>
+                  <version>[25,)</version>
+                  <message>The format check is skipped, because Maven runs on an older JDK. Set JAVA_HOME to a JDK 25 to include it.</message>
+                </requireJavaVersion>
+              </rules>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
+      <!-- Not marked thread-safe, and .mvn/jvm.config hides that warning: the root project, built alone, fills the plugin's cache. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>

@@ -68,5 +68,5 @@ jobs:
           name: reports-${{ matrix.step }}
           path: |
             */target/surefire-reports
-            */target/chaos/**/*.log
-            */target/chaos/**/report.html
+            */target/clusters/**/*.log
+            */target/clusters/**/*.jsonl

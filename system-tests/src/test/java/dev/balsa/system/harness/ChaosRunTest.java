@@ -79,6 +79,7 @@ class ChaosRunTest {
 
     /** Flips enough bits to hit the synced part of the journal, after the slowest workload has made progress. */
     @Test
+    @Tag("full")
     void brokerWithCorruptJournalGetsEmptyDisk() throws Exception {
         Plan plan = PlanText.parse(
                 List.of("balsa-plan 1", "seed 1", "duration 20000ms", "1 at 10000ms for 500ms bit-flip(30000) one(1)"));

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
  * anomalies.
  */
 @Tag("long")
+@Tag("full")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class LoadTest {
     private static final Path HOME = Path.of("target/clusters/load").toAbsolutePath();

@@ -30,6 +30,7 @@ class PlainProcessRunTest {
     private static final Path HOME = Path.of("target/clusters/plain").toAbsolutePath();
 
     @Test
+    @Tag("full")
     void wipedDisksAndDeletedStateLoseNothing() throws Exception {
         run(
                 "wiped",
@@ -40,6 +41,7 @@ class PlainProcessRunTest {
     }
 
     @Test
+    @Tag("full")
     void restoredCopiesLoseNothingUnreported() throws Exception {
         run("restored", "restore-while-lagging broker(1)", "restore-without-witness broker(2)");
     }

@@ -38,8 +38,9 @@ class RunbookTest {
         site.close();
     }
 
+    /** Both versions of the upgrade are this build; {@code OldDataDirectoryTest} covers the change of formats. */
     @Test
-    void backupAndRestore() throws Exception {
+    void backupRestoreUpgradeAndChangedAddresses() throws Exception {
         String readOne = "balsa consume orders --group billing --from earliest --max-records 1";
         assertEquals("1\n", site.run(readOne));
         site.run(site.runbook("Back up"));
@@ -47,6 +48,11 @@ class RunbookTest {
 
         site.run(site.runbook("Restore a backup"));
         assertEquals("2\n", site.run(readOne));
+
+        String features = site.run(site.runbook("Upgrade"));
+        assertTrue(features.contains("feature level " + FeatureLevel.LATEST), features);
+
+        site.run(site.runbook("Change addresses"));
         assertIntactAndWritable();
     }
 
@@ -64,16 +70,6 @@ class RunbookTest {
         destroy("host2 host3");
         plan = site.run(site.runbook("The machines are gone"));
         assertTrue(plan.contains("--execute --lost-brokers 2,3"), plan);
-        assertIntactAndWritable();
-    }
-
-    /** Both versions of the upgrade are this build; {@code OldDataDirectoryTest} covers the change of formats. */
-    @Test
-    void upgradeAndChangedAddresses() throws Exception {
-        String features = site.run(site.runbook("Upgrade"));
-        assertTrue(features.contains("feature level " + FeatureLevel.LATEST), features);
-
-        site.run(site.runbook("Change addresses"));
         assertIntactAndWritable();
     }
 

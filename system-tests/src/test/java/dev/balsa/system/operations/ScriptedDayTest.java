@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Timeout;
  * fails, no record is lost or duplicated, and the leaders end up balanced.
  */
 @Tag("long")
+@Tag("full")
 @Timeout(600)
 class ScriptedDayTest {
 

@@ -65,6 +65,7 @@ class VerifyTest {
     }
 
     @Test
+    @Tag("full")
     void verifiesWithoutFaultsWhenInjectionIsDisabled() throws Exception {
         try (ProcessCluster cluster = ProcessCluster.in(HOME.resolve("off"), 1, List.of())) {
             cluster.up();
