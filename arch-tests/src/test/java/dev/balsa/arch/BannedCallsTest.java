@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class BannedCallsTest {
     /** Entry points, which may set the exit status. */
     private static final Set<Path> LAUNCHERS = Set.of(
-            Path.of("bench/src/main/java/dev/balsa/bench/compare/Comparison.java"),
+            Path.of("bench/src/main/java/dev/balsa/bench/Bench.java"),
             Path.of("cli/src/main/java/dev/balsa/cli/Balsa.java"),
             Path.of("client/conformance/drivers/java/Driver.java"),
             Path.of("cli/src/main/java/dev/balsa/cli/process/BrokerMain.java"),

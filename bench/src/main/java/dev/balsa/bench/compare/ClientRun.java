@@ -1,38 +1,37 @@
 package dev.balsa.bench.compare;
 
-import dev.balsa.cli.perf.BalsaSink;
-import dev.balsa.cli.perf.BalsaSource;
+import dev.balsa.bench.cluster.Client;
+import dev.balsa.bench.runner.Machine;
+import dev.balsa.bench.runner.Runner;
+import dev.balsa.bench.runner.Scenario;
+import dev.balsa.bench.runner.Trial;
 import dev.balsa.cli.perf.ConsumeLoad;
 import dev.balsa.cli.perf.EndToEndLoad;
+import dev.balsa.cli.perf.LatencySummary;
 import dev.balsa.cli.perf.Meter;
+import dev.balsa.cli.perf.PerfResult;
 import dev.balsa.cli.perf.ProduceLoad;
 import dev.balsa.cli.perf.RecordSink;
 import dev.balsa.cli.perf.RecordSource;
 import dev.balsa.cli.perf.Workload;
-import dev.balsa.client.TopicPartition;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
-/**
- * Runs one workload with one client in its own JVM, so that runs share no JIT state. Arguments: {@code SCENARIO
- * CONTENDER BOOTSTRAP TOPIC WARM_UP_SECONDS SECONDS RESULT_FILE BROKER_PID...}. The system property
- * {@value #CERTIFICATES} turns on TLS.
- */
-final class ClientRun {
-    /** Names the directory of {@link Certificates}. */
-    static final String CERTIFICATES = "compare.certificates";
+/** Runs one workload with one client. {@link Comparison} starts it in a new JVM, so that runs share no JIT state. */
+@Command(name = "client", hidden = true)
+public final class ClientRun extends Scenario {
+    static final String RECORDS_PER_SECOND = "Records/s";
+    static final String ACK_P99 = "Ack, p99 ms";
 
-    /** If true, Kafka's client is used against Balsa too. */
-    static final String KAFKA_CLIENT = "compare.kafka.client";
-
-    /** Caps the warm-up's share of the time spent filling the topic for the consume scenario. */
+    /** Caps the warm-up's share of the time spent filling the topic to consume. */
     private static final double MAX_FILL_SECONDS = 20;
 
     /** Time for the new connections of a warmed-up client to settle. */
@@ -46,146 +45,126 @@ final class ClientRun {
 
     private static final double WARM_UP_PER_SECOND = 5_000;
 
-    private final Scenario scenario;
-    private final Contender contender;
-    private final String bootstrap;
-    private final String topic;
-    private final double warmUpSeconds;
-    private final double seconds;
-    private final List<ProcessUsage> usage = new ArrayList<>();
-    private final List<SystemCpuTime> machine = new ArrayList<>();
-    private final List<Long> brokers;
+    @Option(names = "--load")
+    private Load load = Load.KIB;
 
-    private ClientRun(String[] arguments) {
-        this.scenario = Scenario.valueOf(arguments[0]);
-        this.contender = Contender.valueOf(arguments[1]);
-        this.bootstrap = arguments[2];
-        this.topic = arguments[3];
-        this.warmUpSeconds = Double.parseDouble(arguments[4]);
-        this.seconds = Double.parseDouble(arguments[5]);
-        this.brokers = Arrays.stream(arguments).skip(7).map(Long::valueOf).toList();
+    @Option(names = "--contender")
+    private Contender contender = Contender.BALSA;
+
+    @Option(names = "--client")
+    private Client client = Client.BALSA;
+
+    @Option(names = "--topic")
+    private String topic = "";
+
+    @Option(names = "--warm-up")
+    private double warmUpSeconds;
+
+    @Option(names = "--seconds")
+    private double seconds;
+
+    @Option(names = "--broker-pid")
+    private List<Long> brokers = List.of();
+
+    @Option(names = "--connection")
+    private Map<String, String> connection = Map.of();
+
+    public ClientRun() {
+        super(1);
     }
 
-    public static void main(String[] arguments) throws Exception {
-        ClientRun run = new ClientRun(arguments);
-        run.measure().write(Path.of(arguments[6]));
+    @Override
+    protected void run(Runner runner) throws IOException {
+        runner.once("", contender.label, this::measure);
     }
 
-    private RunResult measure() throws IOException, InterruptedException {
-        Meter meter = switch (scenario.kind()) {
-            case PRODUCE -> produce();
-            case END_TO_END -> endToEnd();
-            case CONSUME -> consume();
-            case TRANSACTIONS -> transactions();
-        };
-        Exception failure = meter.firstFailure();
-        if (failure != null) {
-            throw new IOException("a record failed, so this run measured nothing", failure);
+    private void measure(Trial trial) throws Exception {
+        List<Machine.Usage> usage = new ArrayList<>();
+        Meter meter = newMeter();
+        meter.atBoundaries(() -> usage.add(Machine.usage(brokers)));
+        if (load.isTransactional()) {
+            transact(trial, meter);
+        } else if (load == Load.READ) {
+            consume(trial, meter);
+        } else {
+            produce(trial, meter);
+        }
+        if (meter.firstFailure() != null) {
+            throw new IOException("a record failed, so this run measured nothing", meter.firstFailure());
         }
         if (usage.size() < 2) {
             throw new IOException("one send took longer than the whole run, so nothing was measured");
         }
-        return RunResult.of(
-                meter.result(),
-                usage.getLast().since(usage.getFirst()),
-                machine.getLast().since(machine.getFirst()));
+        report(trial, meter.result(), usage.getLast().since(usage.getFirst()));
     }
 
-    private Meter meter(String... latencies) {
-        Meter meter = new Meter(line -> {}, latencies);
-        meter.atBoundaries(() -> {
-            usage.add(ProcessUsage.of(brokers));
-            machine.add(SystemCpuTime.sinceBoot());
-        });
-        return meter;
+    private void report(Trial trial, PerfResult result, Machine.Usage usage) {
+        trial.add(RECORDS_PER_SECOND, result.recordsPerSecond());
+        if (load.isTransactional()) {
+            trial.add("Transactions/s", result.recordsPerSecond() / TransactionLoad.RECORDS_PER_TRANSACTION);
+        }
+        trial.add("MB/s", result.megabytesPerSecond());
+        report(trial, load.isTransactional() ? "Commit" : "Ack", result.latencies().get(ProduceLoad.ACKNOWLEDGED));
+        report(trial, load.isTransactional() ? "Commit to visibility" : "End to end", result.latencies().get(EndToEndLoad.CONSUMED));
+        // A short warm-up may complete no record.
+        if (result.bytes() > 0) {
+            trial.add("Broker CPU, s/GB", usage.cpuSeconds() / (result.bytes() / 1e9));
+            trial.add("Client CPU, s/GB", result.cpuSecondsPerGb());
+            trial.add("Disk writes, MB/s", usage.writtenBytes() / 1e6 / result.seconds());
+            trial.add("Steal, %", 100.0 * usage.stolenTicks() / Math.max(1, usage.ticks()));
+        }
     }
 
-    private Workload measured() {
-        return workload(SETTLE_SECONDS, seconds, scenario.perSecond());
+    private static void report(Trial trial, String name, @Nullable LatencySummary latency) {
+        if (latency != null && latency.samples() > 0) {
+            trial.add(name + ", p50 ms", latency.p50());
+            trial.add(name + ", p99 ms", latency.p99());
+        }
+    }
+
+    private static Meter newMeter() {
+        return new Meter(_ -> {}, ProduceLoad.ACKNOWLEDGED, EndToEndLoad.CONSUMED);
     }
 
     /**
-     * One client's share of the warm-up. It has the same phases as the measured load, so that no new code path triggers
+     * A client's share of the warm-up has the same phases as the measured load, so that no new code path triggers
      * recompilation later. Low rates are raised, since 20 records/s would leave the code interpreted.
      */
-    private Workload warmUp() {
-        double half = warmUpSeconds / WARM_UP_CLIENTS / 2;
-        return workload(half, half, scenario.isPaced() ? Math.max(WARM_UP_PER_SECOND, scenario.perSecond()) : 0);
-    }
-
-    private Workload workload(double warmUp, double duration, double perSecond) {
-        return new Workload(
-                scenario.recordBytes(),
-                scenario.payload(),
-                Long.MAX_VALUE,
-                Duration.ofMillis((long) (warmUp * 1e3)),
-                Duration.ofMillis((long) (duration * 1e3)),
-                perSecond,
-                scenario.keys(),
-                1);
-    }
-
-    private Meter produce() {
+    private void produce(Trial trial, Meter meter) throws Exception {
+        Duration half = trial.seconds(warmUpSeconds / WARM_UP_CLIENTS / 2);
         for (int i = 0; i < WARM_UP_CLIENTS; i++) {
-            produce(warmUp(), unmeasured());
+            produce(load.workload(half, half, load.isPaced() ? Math.max(WARM_UP_PER_SECOND, load.perSecond) : 0), newMeter());
         }
-        return produce(measured(), meter(ProduceLoad.ACKNOWLEDGED));
+        produce(load.workload(trial.seconds(SETTLE_SECONDS), trial.seconds(seconds), load.perSecond), meter);
     }
 
-    private Meter produce(Workload workload, Meter meter) {
-        ProduceLoad load = new ProduceLoad(workload, meter, false);
-        load.run(sink(load.acknowledgements()));
-        return meter;
-    }
-
-    private Meter endToEnd() throws InterruptedException {
-        for (int i = 0; i < WARM_UP_CLIENTS; i++) {
-            endToEnd(warmUp(), unmeasured());
+    private void produce(Workload workload, Meter meter) throws Exception {
+        if (load == Load.END_TO_END) {
+            EndToEndLoad run = new EndToEndLoad(workload, meter);
+            run.run(sink(run.acknowledgements()), source(true));
+        } else {
+            ProduceLoad run = new ProduceLoad(workload, meter, false);
+            run.run(sink(run.acknowledgements()));
         }
-        return endToEnd(measured(), meter(ProduceLoad.ACKNOWLEDGED, EndToEndLoad.CONSUMED));
     }
 
-    private Meter endToEnd(Workload workload, Meter meter) throws InterruptedException {
-        EndToEndLoad load = new EndToEndLoad(workload, meter);
-        load.run(sink(load.acknowledgements()), source(true));
-        return meter;
-    }
-
-    private Meter transactions() throws InterruptedException {
-        Meter meter = meter(ProduceLoad.ACKNOWLEDGED, EndToEndLoad.CONSUMED);
-        new TransactionLoad(scenario, meter)
-                .run(
-                        IntStream.range(0, scenario.producers())
-                                .mapToObj(this::transactionalSink)
-                                .toList(),
-                        source(true),
-                        Duration.ofMillis((long) (warmUpSeconds * 1e3)),
-                        Duration.ofMillis((long) (seconds * 1e3)));
-        return meter;
-    }
-
-    private TransactionalSink transactionalSink(int number) {
-        Map<String, String> options = producerOptions();
-        options.put("transactional.id", topic + "-" + number);
-        return switch (client()) {
-            case BALSA -> new BalsaTransactionalSink(options, topic);
-            case KAFKA -> new KafkaTransactionalSink(options, topic);
-            case NATS -> throw new IllegalStateException("NATS is supported only in produce scenarios");
-        };
+    private void transact(Trial trial, Meter meter) throws InterruptedException {
+        List<Client.Producer> producers = IntStream.range(0, load == Load.TRANSACTIONS_16 ? 16 : 1)
+                .mapToObj(number -> producer(Map.of("transactional.id", topic + "-" + number)))
+                .toList();
+        new TransactionLoad(load, topic, meter).run(producers, source(true), trial.seconds(warmUpSeconds), trial.seconds(seconds));
     }
 
     /** Fills the topic, reads it repeatedly to warm up, then measures one more read. */
-    private Meter consume() throws IOException {
-        double fillSeconds = Math.min(warmUpSeconds, MAX_FILL_SECONDS) + seconds;
-        long written =
-                produce(workload(0, fillSeconds, 0), unmeasured()).result().records();
-        long warmNanos = System.nanoTime() + (long) (warmUpSeconds * 1e9);
+    private void consume(Trial trial, Meter meter) throws Exception {
+        Meter fill = newMeter();
+        produce(load.workload(Duration.ZERO, trial.seconds(Math.min(warmUpSeconds, MAX_FILL_SECONDS) + seconds), 0), fill);
+        long records = fill.result().records();
+        long warmNanos = System.nanoTime() + trial.seconds(warmUpSeconds).toNanos();
         do {
-            read(written, unmeasured());
+            read(records, newMeter());
         } while (System.nanoTime() - warmNanos < 0);
-        Meter meter = meter();
-        read(written, meter);
-        return meter;
+        read(records, meter);
     }
 
     private void read(long records, Meter meter) throws IOException {
@@ -196,49 +175,35 @@ final class ClientRun {
         }
     }
 
-    /** Returns a meter for warm-up and fill loads, which does not sample broker CPU time. */
-    private static Meter unmeasured() {
-        return new Meter(line -> {}, ProduceLoad.ACKNOWLEDGED, EndToEndLoad.CONSUMED);
+    private Client.Producer producer(Map<String, String> more) {
+        Map<String, String> options = load.producerOptions(contender);
+        options.putAll(connection);
+        options.putAll(more);
+        return client.producer(options);
     }
 
-    private Map<String, String> producerOptions() {
-        Map<String, String> options = new LinkedHashMap<>(contender.producerOptions(scenario.tuning()));
-        options.putAll(connection());
-        return options;
-    }
+    private RecordSink sink(RecordSink.Acknowledgements acknowledgements) throws Exception {
+        if (contender == Contender.NATS) {
+            return new NatsSink(connection.getOrDefault("bootstrap.servers", ""), topic, load.partitions, acknowledgements);
+        }
+        Client.Producer producer = producer(Map.of());
+        return new RecordSink() {
+            @Override
+            public void send(byte @Nullable [] key, byte[] value, long dueNanos) {
+                int sizeBytes = value.length + (key == null ? 0 : key.length);
+                producer.send(topic, null, key, value, failure -> acknowledgements.onCompletion(dueNanos, sizeBytes, failure));
+            }
 
-    private Contender.Product client() {
-        return contender == Contender.BALSA && Boolean.getBoolean(KAFKA_CLIENT)
-                ? Contender.Product.KAFKA
-                : contender.product();
-    }
-
-    private Map<String, String> connection() {
-        String directory = System.getProperty(CERTIFICATES, "");
-        return Certificates.connection(bootstrap, directory.isEmpty() ? null : new Certificates(Path.of(directory)));
-    }
-
-    private RecordSink sink(RecordSink.Acknowledgements acknowledgements) {
-        Map<String, String> options = producerOptions();
-        return switch (client()) {
-            case BALSA -> new BalsaSink(options, topic, acknowledgements);
-            case KAFKA -> new KafkaSink(options, topic, acknowledgements);
-            case NATS -> new NatsSink(bootstrap, topic, scenario.partitions(), acknowledgements);
+            @Override
+            public void close(Duration timeout) {
+                producer.close(timeout);
+            }
         };
     }
 
     private RecordSource source(boolean fromEnd) {
-        Map<String, String> options = connection();
-        options.put("isolation.level", scenario.isTransactional() ? "read_committed" : "read_uncommitted");
-        return switch (client()) {
-            case BALSA -> {
-                List<TopicPartition> all = IntStream.range(0, scenario.partitions())
-                        .mapToObj(partition -> new TopicPartition(topic, partition))
-                        .toList();
-                yield new BalsaSource(options, all, fromEnd);
-            }
-            case KAFKA -> new KafkaSource(options, topic, scenario.partitions(), fromEnd);
-            case NATS -> throw new IllegalStateException("NATS is supported only in produce scenarios");
-        };
+        Map<String, String> options = new HashMap<>(connection);
+        options.put("isolation.level", load.isTransactional() ? "read_committed" : "read_uncommitted");
+        return client.source(options, topic, load.partitions, fromEnd);
     }
 }

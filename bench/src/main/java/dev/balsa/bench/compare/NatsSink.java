@@ -1,5 +1,6 @@
 package dev.balsa.bench.compare;
 
+import dev.balsa.bench.cluster.NatsCluster;
 import dev.balsa.cli.perf.RecordSink;
 import io.nats.client.Connection;
 import io.nats.client.JetStream;
@@ -23,19 +24,12 @@ final class NatsSink implements RecordSink {
     private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
     private int next;
 
-    NatsSink(String bootstrap, String topic, int partitions, Acknowledgements acknowledgements) {
+    NatsSink(String bootstrap, String topic, int partitions, Acknowledgements acknowledgements) throws IOException, InterruptedException {
         this.topic = topic;
         this.partitions = partitions;
         this.acknowledgements = acknowledgements;
-        try {
-            this.connection = Nats.connect(bootstrap);
-            this.streams = connection.jetStream();
-        } catch (IOException e) {
-            throw new IllegalStateException("no connection to NATS", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
-        }
+        this.connection = Nats.connect(bootstrap);
+        this.streams = connection.jetStream();
     }
 
     @Override

@@ -1,5 +1,8 @@
 package dev.balsa.bench.compare;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import dev.balsa.bench.runner.Trial;
 import dev.balsa.common.net.GrpcChannels;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
@@ -7,12 +10,11 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -20,122 +22,91 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
-import java.util.Arrays;
-import java.util.List;
-import java.util.Random;
-import java.util.concurrent.CompletableFuture;
+import java.util.Collections;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
+import java.util.concurrent.Future;
 import java.util.zip.CRC32C;
+import org.HdrHistogram.Histogram;
 
-/**
- * Baseline measurements of the machine, without brokers.
- *
- * @param syncMs median latency of a 4 KiB write and fsync to a preallocated file
- * @param echoMs median latency of a gRPC echo over loopback
- * @param idleSyncMs the same fsync at 20 per second; an idle machine and disk respond more slowly
- * @param idleEchoMs the same echo at 20 per second
- * @param copyGbPerSecond throughput of a 64 MiB memory copy
- * @param checksumGbPerSecond CRC32C throughput over 64 KiB in cache, a measure of single-core speed
- * @param diskMbPerSecond total throughput of three appenders that fsync after every MiB
- */
-record Probes(
-        double syncMs,
-        double echoMs,
-        double idleSyncMs,
-        double idleEchoMs,
-        double copyGbPerSecond,
-        double checksumGbPerSecond,
-        double diskMbPerSecond) {
-    private static final Pace BUSY = new Pace(400, Duration.ZERO);
-    private static final Pace IDLE = new Pace(60, Duration.ofMillis(50));
+/** Baseline measurements of the machine, which let a reader relate results from different ones. */
+final class Probes {
+    private static final int SAMPLES = 400;
     private static final int WARM_UP = 2_000;
     private static final int BLOCK_BYTES = 4 << 10;
     private static final int FILE_BYTES = 4 << 20;
     private static final int COPY_BYTES = 64 << 20;
     private static final int CACHED_BYTES = 64 << 10;
     private static final int WRITERS = 3;
-    private static final int APPENDS = 512;
     private static final int APPEND_BYTES = 1 << 20;
 
-    static Probes take(Path directory) throws IOException {
-        return new Probes(
-                sync(directory, BUSY),
-                echo(BUSY),
-                sync(directory, IDLE),
-                echo(IDLE),
-                copy(),
-                checksum(),
-                disk(directory));
+    private Probes() {}
+
+    static void take(Trial trial) throws Exception {
+        trial.add("Load average", ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
+        trial.add("4 KiB write and fsync, ms", syncMs(trial.directory()));
+        trial.add("gRPC round trip, ms", echoMs());
+        byte[] from = new byte[COPY_BYTES];
+        byte[] to = new byte[COPY_BYTES];
+        Histogram copies = time(10, () -> System.arraycopy(from, 0, to, 0, COPY_BYTES));
+        trial.add("Memory copy, GB/s", (double) COPY_BYTES / copies.getMinValue());
+        trial.add("CRC32C on one core, GB/s", checksumGbPerSecond());
+        trial.add("Three writers that fsync every MiB, MB/s", diskMbPerSecond(trial.directory(), trial.scaled(512)));
     }
 
-    /** The number of samples and the pause before each. */
-    private record Pace(int rounds, Duration pause) {
-        void await() {
-            long endNanos = System.nanoTime() + pause.toNanos();
-            for (long left = pause.toNanos(); left > 0; left = endNanos - System.nanoTime()) {
-                LockSupport.parkNanos(left);
-            }
+    private static Histogram time(int count, Trial.Step step) throws Exception {
+        Histogram nanos = new Histogram(3);
+        for (int i = 0; i < count; i++) {
+            long startNanos = System.nanoTime();
+            step.run();
+            nanos.recordValue(System.nanoTime() - startNanos);
+        }
+        return nanos;
+    }
+
+    private static FileChannel scratchFile(Path directory) throws IOException {
+        return FileChannel.open(Files.createTempFile(directory, "probe", ".bin"), StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE);
+    }
+
+    /** Overwrites a preallocated file. */
+    private static double syncMs(Path directory) throws Exception {
+        try (FileChannel file = scratchFile(directory)) {
+            file.write(ByteBuffer.allocate(FILE_BYTES), 0);
+            file.force(true);
+            return synced(file, ByteBuffer.allocateDirect(BLOCK_BYTES), SAMPLES).getValueAtPercentile(50) / 1e6;
         }
     }
 
-    private static double sync(Path directory, Pace pace) throws IOException {
-        Path file = Files.createTempFile(directory, "probe", ".bin");
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            channel.write(ByteBuffer.allocate(FILE_BYTES), 0);
-            channel.force(true);
-            ByteBuffer block = ByteBuffer.allocateDirect(BLOCK_BYTES);
-            long[] nanos = new long[pace.rounds()];
-            for (int i = 0; i < nanos.length; i++) {
-                pace.await();
-                long startNanos = System.nanoTime();
-                channel.write(block.clear(), (long) i * BLOCK_BYTES % FILE_BYTES);
-                channel.force(false);
-                nanos[i] = System.nanoTime() - startNanos;
-            }
-            return medianMs(nanos);
-        } finally {
-            Files.delete(file);
-        }
+    private static Histogram synced(FileChannel file, ByteBuffer bytes, int writes) throws Exception {
+        return time(writes, () -> {
+            file.write(bytes.clear());
+            file.force(false);
+        });
     }
 
-    private static double disk(Path directory) {
-        try (ExecutorService threads = Executors.newFixedThreadPool(WRITERS)) {
-            List<CompletableFuture<Long>> writers = Stream.generate(
-                            () -> CompletableFuture.supplyAsync(() -> appendNanos(directory), threads))
-                    .limit(WRITERS)
-                    .toList();
-            long nanos =
-                    writers.stream().mapToLong(CompletableFuture::join).max().orElseThrow();
-            return 1e3 * WRITERS * APPENDS * APPEND_BYTES / nanos;
-        }
-    }
-
-    private static long appendNanos(Path directory) {
+    private static double diskMbPerSecond(Path directory, int appends) throws Exception {
         // A virtual disk may write zeros faster than real data.
         byte[] noise = new byte[APPEND_BYTES];
-        new Random(1).nextBytes(noise);
-        ByteBuffer bytes = ByteBuffer.allocateDirect(APPEND_BYTES).put(noise);
-        try (FileChannel channel = FileChannel.open(
-                Files.createTempFile(directory, "probe", ".bin"),
-                StandardOpenOption.WRITE,
-                StandardOpenOption.DELETE_ON_CLOSE)) {
-            long startNanos = System.nanoTime();
-            for (int i = 0; i < APPENDS; i++) {
-                channel.write(bytes.clear());
-                channel.force(false);
+        new SplittableRandom(1).nextBytes(noise);
+        Callable<Double> writer = () -> {
+            try (FileChannel file = scratchFile(directory)) {
+                return synced(file, ByteBuffer.allocateDirect(APPEND_BYTES).put(noise), appends).getMean();
             }
-            return System.nanoTime() - startNanos;
-        } catch (IOException e) {
-            throw new UncheckedIOException("the disk of " + directory + " cannot be probed", e);
+        };
+        double slowestNanos = 0;
+        try (ExecutorService threads = Executors.newFixedThreadPool(WRITERS)) {
+            for (Future<Double> meanNanos : threads.invokeAll(Collections.nCopies(WRITERS, writer))) {
+                slowestNanos = Math.max(slowestNanos, meanNanos.get());
+            }
         }
+        return 1e3 * WRITERS * APPEND_BYTES / slowestNanos;
     }
 
-    private static double echo(Pace pace) throws IOException {
-        MethodDescriptor<byte[], byte[]> method = MethodDescriptor.<byte[], byte[]>newBuilder(new Bytes(), new Bytes())
+    private static double echoMs() throws Exception {
+        var marshaller = ProtoUtils.marshaller(BytesValue.getDefaultInstance());
+        var method = MethodDescriptor.newBuilder(marshaller, marshaller)
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .setFullMethodName("probe/echo")
                 .build();
@@ -149,74 +120,30 @@ record Probes(
                         .build())
                 .build()
                 .start();
-        ManagedChannel channel =
-                GrpcChannels.builder("127.0.0.1:" + server.getPort()).build();
+        ManagedChannel channel = GrpcChannels.builder("127.0.0.1:" + server.getPort()).build();
         try {
-            byte[] request = new byte[100];
-            long[] nanos = new long[pace.rounds()];
-            for (int i = -WARM_UP; i < nanos.length; i++) {
-                if (i >= 0) {
-                    pace.await();
-                }
-                long startNanos = System.nanoTime();
-                byte[] response = ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, request);
-                if (i >= 0 && response.length == request.length) {
-                    nanos[i] = System.nanoTime() - startNanos;
-                }
-            }
-            return medianMs(nanos);
+            BytesValue request = BytesValue.of(ByteString.copyFrom(new byte[100]));
+            Trial.Step echo = () -> {
+                var _ = ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, request);
+            };
+            time(WARM_UP, echo);
+            return time(SAMPLES, echo).getValueAtPercentile(50) / 1e6;
         } finally {
             channel.shutdownNow();
             server.shutdownNow();
         }
     }
 
-    private static double copy() {
-        byte[] from = new byte[COPY_BYTES];
-        byte[] to = new byte[COPY_BYTES];
-        long best = Long.MAX_VALUE;
-        for (int i = 0; i < 10; i++) {
-            long startNanos = System.nanoTime();
-            System.arraycopy(from, 0, to, 0, COPY_BYTES);
-            best = Math.min(best, System.nanoTime() - startNanos);
-        }
-        return (double) COPY_BYTES / best;
-    }
-
-    private static double checksum() {
+    private static double checksumGbPerSecond() throws Exception {
         byte[] bytes = new byte[CACHED_BYTES];
         CRC32C crc = new CRC32C();
-        long best = Long.MAX_VALUE;
-        for (int round = 0; round < 200; round++) {
-            long startNanos = System.nanoTime();
+        Histogram nanos = time(200, () -> {
             for (int i = 0; i < 16; i++) {
                 crc.update(bytes);
                 // The data dependency prevents dead-code elimination.
                 bytes[i] = (byte) crc.getValue();
             }
-            best = Math.min(best, System.nanoTime() - startNanos);
-        }
-        return 16.0 * CACHED_BYTES / best;
-    }
-
-    private static double medianMs(long[] nanos) {
-        Arrays.sort(nanos);
-        return nanos[nanos.length / 2] / 1e6;
-    }
-
-    private static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
-        @Override
-        public InputStream stream(byte[] value) {
-            return new ByteArrayInputStream(value);
-        }
-
-        @Override
-        public byte[] parse(InputStream stream) {
-            try {
-                return stream.readAllBytes();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
+        });
+        return 16.0 * CACHED_BYTES / nanos.getMinValue();
     }
 }

@@ -1,6 +1,7 @@
 package dev.balsa.bench.compare;
 
-import dev.balsa.bench.Await;
+import dev.balsa.bench.cluster.Client;
+import dev.balsa.bench.runner.Await;
 import dev.balsa.cli.perf.EndToEndLoad;
 import dev.balsa.cli.perf.Meter;
 import dev.balsa.cli.perf.Payloads;
@@ -28,7 +29,8 @@ final class TransactionLoad {
 
     private record Commit(long calledNanos, AtomicInteger unread) {}
 
-    private final Scenario scenario;
+    private final Load load;
+    private final String topic;
     private final Meter meter;
     private final Payloads payloads;
     private final AtomicLong nextId = new AtomicLong();
@@ -36,10 +38,11 @@ final class TransactionLoad {
     private volatile boolean producing = true;
     private volatile boolean consuming = true;
 
-    TransactionLoad(Scenario scenario, Meter meter) {
-        this.scenario = scenario;
+    TransactionLoad(Load load, String topic, Meter meter) {
+        this.load = load;
+        this.topic = topic;
         this.meter = meter;
-        this.payloads = new Payloads(scenario.payload(), scenario.recordBytes(), 1);
+        this.payloads = new Payloads(Payloads.Kind.RANDOM, load.recordBytes, 1);
     }
 
     /**
@@ -47,11 +50,11 @@ final class TransactionLoad {
      *
      * @param source a read_committed consumer at the end of the topic
      */
-    void run(List<TransactionalSink> sinks, RecordSource source, Duration warmUp, Duration duration)
+    void run(List<Client.Producer> clients, RecordSource source, Duration warmUp, Duration duration)
             throws InterruptedException {
         Thread consumer = start("consumer", () -> consume(source));
         List<Thread> producers = new ArrayList<>();
-        sinks.forEach(sink -> producers.add(start("producer-" + producers.size(), () -> produce(sink))));
+        clients.forEach(client -> producers.add(start("producer-" + producers.size(), () -> produce(client))));
         Await.pause(warmUp);
         meter.begin(System.nanoTime());
         Await.pause(duration);
@@ -79,23 +82,24 @@ final class TransactionLoad {
         });
     }
 
-    private void produce(TransactionalSink sink) {
-        try (sink) {
+    private void produce(Client.Producer producer) {
+        try (producer) {
             while (producing) {
                 long id = nextId.getAndIncrement();
-                sink.begin();
+                producer.beginTransaction();
                 for (int i = 0; i < RECORDS_PER_TRANSACTION; i++) {
                     byte[] value =
                             payloads.get(id * RECORDS_PER_TRANSACTION + i).clone();
                     ByteBuffer.wrap(value).putLong(id);
-                    sink.send(i % scenario.partitions(), value);
+                    // A failure surfaces in the commit.
+                    producer.send(topic, i % load.partitions, null, value, _ -> {});
                 }
                 long calledNanos = System.nanoTime();
                 unread.put(id, new Commit(calledNanos, new AtomicInteger(RECORDS_PER_TRANSACTION)));
-                sink.commit();
+                producer.commitTransaction();
                 meter.latency(ProduceLoad.ACKNOWLEDGED, calledNanos, System.nanoTime());
                 for (int i = 0; i < RECORDS_PER_TRANSACTION; i++) {
-                    meter.count(scenario.recordBytes());
+                    meter.count(load.recordBytes);
                 }
             }
         }

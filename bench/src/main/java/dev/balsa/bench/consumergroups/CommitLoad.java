@@ -1,6 +1,6 @@
 package dev.balsa.bench.consumergroups;
 
-import dev.balsa.bench.Await;
+import dev.balsa.bench.runner.Await;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.CommitOffsetsResponse;
 import dev.balsa.proto.v1.OffsetCommit;
@@ -15,16 +15,16 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-import org.HdrHistogram.ConcurrentHistogram;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.Recorder;
 
 /** A closed-loop commit load: each simulated consumer keeps one CommitOffsets request in flight. */
 final class CommitLoad {
-    private static final long HIGHEST_MICROS = TimeUnit.MINUTES.toMicros(1);
 
     private final List<OffsetServiceStub> stubs = new ArrayList<>();
     private final LongAdder failures = new LongAdder();
     private final AtomicLong completed = new AtomicLong();
-    private final ConcurrentHistogram latencies = new ConcurrentHistogram(HIGHEST_MICROS, 3);
+    private final Recorder latencies = new Recorder(3);
     private final String topic;
     private final String prefix;
     private final int offsetsPerCall;
@@ -49,17 +49,17 @@ final class CommitLoad {
     }
 
     /** @return completed requests per second during the measurement */
-    double measure(int warmUpSeconds, int seconds) throws InterruptedException {
+    double measure(Duration warmUp, Duration duration) throws InterruptedException {
         CountDownLatch stopped = new CountDownLatch(stubs.size());
         for (int i = 0; i < stubs.size(); i++) {
             commit(i, 0, stopped);
         }
-        Await.pause(Duration.ofSeconds(warmUpSeconds));
+        Await.pause(warmUp);
         latencies.reset();
         long before = completed.get();
         long fromNanos = System.nanoTime();
-        Await.pause(Duration.ofSeconds(seconds));
-        double rate = (completed.get() - before) / ((System.nanoTime() - fromNanos) / 1e9);
+        Await.pause(duration);
+        double rate = (completed.get() - before) / Await.secondsSince(fromNanos);
         running = false;
         if (!stopped.await(30, TimeUnit.SECONDS)) {
             throw new IllegalStateException("timed out waiting for in-flight commits");
@@ -72,8 +72,9 @@ final class CommitLoad {
         return completed.get();
     }
 
-    double percentileMs(double percentile) {
-        return latencies.getValueAtPercentile(percentile) / 1_000.0;
+    /** In nanoseconds. */
+    Histogram latencies() {
+        return latencies.getIntervalHistogram();
     }
 
     long failures() {
@@ -111,7 +112,7 @@ final class CommitLoad {
 
                     @Override
                     public void onCompleted() {
-                        latencies.recordValue(Math.min(HIGHEST_MICROS, (System.nanoTime() - sentNanos) / 1_000));
+                        latencies.recordValue(System.nanoTime() - sentNanos);
                         completed.incrementAndGet();
                         commit(number, offset + 1, stopped);
                     }

@@ -1,6 +1,9 @@
 package dev.balsa.bench.store;
 
 import dev.balsa.log.DataDirectory;
+import dev.balsa.bench.runner.Await;
+import dev.balsa.bench.runner.Trial;
+import dev.balsa.log.JournaledLogStore;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.EntryFrame;
@@ -17,13 +20,11 @@ import dev.balsa.raft.runtime.WriterListener;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.UUID;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.zip.CRC32C;
 import org.HdrHistogram.Histogram;
 
@@ -66,20 +67,12 @@ final class StoreLoad implements AutoCloseable {
                     both);
         }
 
-        String json(String name, String parameters) {
-            return String.format(
-                    Locale.ROOT,
-                    "{\"benchmark\":\"%s\",%s,\"entries\":%d,\"perSecond\":%.0f,\"p50Us\":%.1f,\"p99Us\":%.1f,"
-                            + "\"entriesPerJournalSync\":%.2f,\"syncs\":%d,\"deviceBytesPerByte\":%.3f}",
-                    name,
-                    parameters,
-                    entries,
-                    entries / seconds,
-                    nanos.getValueAtPercentile(50) / 1e3,
-                    nanos.getValueAtPercentile(99) / 1e3,
-                    (double) entries / Math.max(1, frames),
-                    syncs,
-                    (double) diskBytes / entryBytes);
+        void report(Trial trial, String name) {
+            trial.add(name, nanos);
+            trial.add(name + ", entries/s", entries / seconds);
+            trial.add(name + ", entries per journal fsync", (double) entries / Math.max(1, frames));
+            trial.add(name + ", fsyncs", (double) syncs);
+            trial.add(name + ", bytes written per byte", (double) diskBytes / entryBytes);
         }
     }
 
@@ -143,9 +136,9 @@ final class StoreLoad implements AutoCloseable {
         writer.append(logs.get(group), new Persist(++seq, 0, null, List.of(entry), List.of()));
     }
 
-    void warmUp(int seconds) throws InterruptedException {
+    void warmUp(Duration duration) throws InterruptedException {
         long runStartNanos = System.nanoTime();
-        while (System.nanoTime() - runStartNanos < TimeUnit.SECONDS.toNanos(seconds)) {
+        while (System.nanoTime() - runStartNanos < duration.toNanos()) {
             run(100L * logs.size());
         }
     }
@@ -193,7 +186,7 @@ final class StoreLoad implements AutoCloseable {
             }
             nanos.recordValueWithCount(now - started, count);
         }
-        double seconds = (System.nanoTime() - runStartNanos) / 1e9;
+        double seconds = Await.secondsSince(runStartNanos);
         for (int group = 0; group < logs.size(); group++) {
             logs.get(group).onCommitted(lastIndex[group]);
         }
@@ -211,9 +204,7 @@ final class StoreLoad implements AutoCloseable {
 
     /** Waits for the background preallocation of all journal files. */
     void awaitJournalFiles(int files) {
-        while (store.stats().journalFiles() < files) {
-            LockSupport.parkNanos(10_000_000);
-        }
+        Await.untilRemote("journal files", () -> store.stats().journalFiles() >= files);
     }
 
     /** If a checkpoint is near, triggers it and waits for it to finish. */
@@ -225,9 +216,7 @@ final class StoreLoad implements AutoCloseable {
         while (store.stats().journalFill() < 0.5 && store.stats().checkpoints() == before) {
             run(1_000);
         }
-        while (store.stats().checkpoints() == before) {
-            LockSupport.parkNanos(10_000_000);
-        }
+        Await.untilRemote("a checkpoint", () -> store.stats().checkpoints() != before);
     }
 
     /** Waits until the segment writer has written all entries. */

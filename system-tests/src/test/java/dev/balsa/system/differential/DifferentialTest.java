@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,8 +48,7 @@ class DifferentialTest {
         ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.OFF);
         guide = new PortingGuide();
         ported = new PortedProgram(guide, WORK.resolve("program"));
-        String classPath = Files.readString(Path.of(System.getProperty("kafka.classpath")));
-        kafka = new KafkaBroker(WORK.resolve("kafka"), classPath.strip());
+        kafka = new KafkaBroker(WORK.resolve("kafka"));
         balsa = new BalsaBroker(WORK.resolve("balsa"));
         // Kafka creates its offsets topic on first use and fails asynchronous commits until it is loaded.
         try (Program program = new KafkaProgram(kafka)) {

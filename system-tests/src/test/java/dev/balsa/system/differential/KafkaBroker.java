@@ -1,8 +1,7 @@
 package dev.balsa.system.differential;
 
-import dev.balsa.bench.Await;
-import dev.balsa.bench.compare.KafkaCluster;
-import dev.balsa.broker.config.PortBlock;
+import dev.balsa.bench.cluster.KafkaCluster;
+import dev.balsa.bench.runner.Await;
 import dev.balsa.system.differential.Step.Partition;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,12 +27,11 @@ final class KafkaBroker implements Broker, AutoCloseable {
             "log.roll.ms=" + Long.MAX_VALUE / 2);
     private static final List<String> JVM_OPTIONS = List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
-    private final PortBlock ports = PortBlock.reserve();
     private final KafkaCluster cluster;
     private final Admin admin;
 
-    KafkaBroker(Path directory, String classPath) throws IOException {
-        cluster = new KafkaCluster(directory, classPath, ports.first(), 1, CONFIGS, JVM_OPTIONS);
+    KafkaBroker(Path directory) throws IOException {
+        cluster = new KafkaCluster(directory, 1, CONFIGS, JVM_OPTIONS);
         cluster.start();
         admin = Admin.create(Map.<String, Object>of("bootstrap.servers", bootstrap(), "retry.backoff.ms", "10"));
     }
@@ -111,6 +109,5 @@ final class KafkaBroker implements Broker, AutoCloseable {
     public void close() {
         admin.close(Duration.ZERO);
         cluster.close();
-        ports.close();
     }
 }

@@ -1,0 +1,72 @@
+package dev.balsa.bench.scenario;
+
+import dev.balsa.bench.cluster.BalsaCluster;
+import dev.balsa.bench.cluster.Cluster;
+import dev.balsa.bench.cluster.ClusterScenario;
+import dev.balsa.bench.cluster.ProbeLoad;
+import dev.balsa.bench.runner.Await;
+import dev.balsa.bench.runner.Trial;
+import dev.balsa.client.admin.MembershipAdmin;
+import dev.balsa.client.admin.MoveOptions;
+import dev.balsa.client.admin.NewTopic;
+import java.time.Duration;
+import java.util.Map;
+import org.HdrHistogram.Histogram;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Raising a topic's replication factor from 1 to 2 copies exactly its size, and each broker sends and receives. */
+@Command(name = "move", description = {
+        "Produce latency before, during and after a throttled move of replicas.",
+        "The defaults take about six minutes and 13 GB of disk."})
+public final class Move extends ClusterScenario {
+    private static final String BACKLOG = "backlog";
+    private static final String LIVE = "live";
+    private static final int PARTITIONS = 6;
+    private static final int RECORD_BYTES = 100_000;
+
+    @Option(names = "--megabytes", paramLabel = "N", description = "The size of the moved topic.")
+    private int megabytes = 5_000;
+
+    @Option(names = "--throttle", paramLabel = "MIB", description = "Per broker and second.")
+    private long throttleMib = 10;
+
+    @Option(names = "--quiet-seconds", paramLabel = "N", description = "Measured before and after the move.")
+    private int quietSeconds = 30;
+
+    public Move() {
+        super(1);
+    }
+
+    @Override
+    protected void measure(Trial trial) throws Exception {
+        try (BalsaCluster cluster = balsa(trial)) {
+            cluster.start();
+            cluster.admin().createTopic(new NewTopic(BACKLOG, PARTITIONS, 1));
+            cluster.createTopic(LIVE, PARTITIONS, Map.of());
+            int records = trial.scaled(megabytes * (1_000_000 / RECORD_BYTES));
+            cluster.fill(BACKLOG, PARTITIONS, records, RECORD_BYTES);
+            try (ProbeLoad load = ProbeLoad.paced(cluster.producer(), LIVE, PARTITIONS, ProbeLoad.INTERVAL)) {
+                trial.pause(2.0 * quietSeconds);
+                Histogram quiet = load.latenciesDuring(() -> trial.pause(quietSeconds));
+                trial.add("Before", quiet);
+                long startNanos = System.nanoTime();
+                Histogram during = load.latenciesDuring(() -> move(cluster.admin().membership()));
+                double seconds = Await.secondsSince(startNanos);
+                trial.add("During the move", during);
+                Histogram after = load.latenciesDuring(() -> trial.pause(quietSeconds));
+                trial.add("After", after);
+                quiet.add(after);
+                trial.add("p99 during the move, relative to before and after", (double) during.getValueAtPercentile(99) / quiet.getValueAtPercentile(99));
+                trial.add("Duration, s", seconds);
+                trial.add("Rate per broker, MiB/s", records / seconds * RECORD_BYTES / Cluster.BROKERS / (1 << 20));
+                trial.add("Failed records", (double) load.failures());
+            }
+        }
+    }
+
+    private void move(MembershipAdmin membership) {
+        membership.changeReplicationFactor(BACKLOG, 2, MoveOptions.throttled(throttleMib << 20));
+        Await.poll("the end of the move", Duration.ofDays(1), Duration.ofSeconds(1), () -> membership.describe(false).isSettled());
+    }
+}
