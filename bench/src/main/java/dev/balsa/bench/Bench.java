@@ -48,12 +48,19 @@ import picocli.CommandLine.Option;
             Store.class
         })
 public final class Bench {
-    @Option(names = {"-h", "--help"}, usageHelp = true, scope = CommandLine.ScopeType.INHERIT, description = "Show this help.")
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            scope = CommandLine.ScopeType.INHERIT,
+            description = "Show this help.")
     boolean wantsHelp;
 
     Bench() {}
 
     public static void main(String[] arguments) {
-        System.exit(new CommandLine(new Bench()).setUsageHelpWidth(120).setCaseInsensitiveEnumValuesAllowed(true).execute(arguments));
+        System.exit(new CommandLine(new Bench())
+                .setUsageHelpWidth(120)
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .execute(arguments));
     }
 }

@@ -34,11 +34,14 @@ public final class BalsaCluster implements LogCluster {
      * @param configs broker options, each as {@code key=value}
      */
     public BalsaCluster(Path directory, String subject, int brokers, List<String> configs) throws IOException {
-        this.processes = ProcessCluster.in(directory, brokers, configs).from(distribution(subject)).commandTimeout(Await.TIMEOUT);
+        this.processes = ProcessCluster.in(directory, brokers, configs)
+                .from(distribution(subject))
+                .commandTimeout(Await.TIMEOUT);
     }
 
     static Path distribution(String subject) {
-        return Path.of(subject.equals(ClusterScenario.BALSA) ? System.getProperty("balsa.distribution", "") : subject).toAbsolutePath();
+        return Path.of(subject.equals(ClusterScenario.BALSA) ? System.getProperty("balsa.distribution", "") : subject)
+                .toAbsolutePath();
     }
 
     /** Starts a new cluster with mutual TLS and authorization, and returns its certificates. */
@@ -69,7 +72,8 @@ public final class BalsaCluster implements LogCluster {
     /** Runs the distribution's own {@code balsa perf} with these space-separated arguments, and returns its result. */
     public JsonObject perf(String arguments) throws IOException {
         String[] command = ("perf " + arguments + " --json --quiet").split(" ", -1);
-        return JsonParser.parseString(processes.balsa(command).expectSuccess().output()).getAsJsonObject();
+        return JsonParser.parseString(processes.balsa(command).expectSuccess().output())
+                .getAsJsonObject();
     }
 
     /** Writes incompressible records round-robin, and waits until all are acknowledged. */
@@ -108,7 +112,8 @@ public final class BalsaCluster implements LogCluster {
 
     @Override
     public void createTopic(String name, int partitions, Map<String, String> options) {
-        if (leaders(admin().createTopic(new NewTopic(name, partitions, processes.brokers(), options))).contains(-1)) {
+        if (leaders(admin().createTopic(new NewTopic(name, partitions, processes.brokers(), options)))
+                .contains(-1)) {
             Await.untilRemote("the leaders of " + name, () -> !leaders(name).contains(-1));
         }
     }
@@ -155,7 +160,8 @@ public final class BalsaCluster implements LogCluster {
     /** Returns the highest commit index of each partition on the other brokers. */
     public Map<Integer, Long> committedWithout(int broker, String topic) {
         return replicasWithout(broker, topic).stream()
-                .collect(Collectors.toMap(replica -> replica.getTarget().getPartition(), ReplicaStatus::getCommitIndex, Math::max));
+                .collect(Collectors.toMap(
+                        replica -> replica.getTarget().getPartition(), ReplicaStatus::getCommitIndex, Math::max));
     }
 
     /** Returns the topic's replicas as the other brokers report them. */

@@ -36,7 +36,9 @@ public final class BrokerProbe implements AutoCloseable {
                 return false;
             }
         });
-        this.channel = GrpcChannels.builder(endpoint).maxInboundMessageSize(MAX_RESPONSE_BYTES).build();
+        this.channel = GrpcChannels.builder(endpoint)
+                .maxInboundMessageSize(MAX_RESPONSE_BYTES)
+                .build();
     }
 
     List<ReplicaStatus> replicas(String topic) {
@@ -47,21 +49,27 @@ public final class BrokerProbe implements AutoCloseable {
     }
 
     public void awaitMetadata(String topic, int partitions) {
-        await("the metadata of " + topic, () -> MetadataServiceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-                .getMetadata(GetMetadataRequest.getDefaultInstance())
-                .getTopicsList()
-                .stream()
-                .anyMatch(one -> one.getName().equals(topic) && one.getPartitionsCount() == partitions));
+        await(
+                "the metadata of " + topic,
+                () -> MetadataServiceGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+                        .getMetadata(GetMetadataRequest.getDefaultInstance())
+                        .getTopicsList()
+                        .stream()
+                        .anyMatch(one -> one.getName().equals(topic) && one.getPartitionsCount() == partitions));
     }
 
     /** Waits until every replica knows a leader and has reached its partition's commit index. */
     public void awaitInSync(String topic, Map<Integer, Long> committed) {
-        await("replicas in sync", () -> committed.size() == replicas(topic).stream()
-                .filter(replica -> replica.getLeaderId() >= 0)
-                .filter(replica -> Math.min(replica.getDurableIndex(), replica.getCommitIndex())
-                        >= committed.getOrDefault(replica.getTarget().getPartition(), Long.MAX_VALUE))
-                .count());
+        await(
+                "replicas in sync",
+                () -> committed.size()
+                        == replicas(topic).stream()
+                                .filter(replica -> replica.getLeaderId() >= 0)
+                                .filter(replica -> Math.min(replica.getDurableIndex(), replica.getCommitIndex())
+                                        >= committed.getOrDefault(
+                                                replica.getTarget().getPartition(), Long.MAX_VALUE))
+                                .count());
     }
 
     private static void await(String description, BooleanSupplier condition) {

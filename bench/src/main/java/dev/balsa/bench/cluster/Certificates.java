@@ -28,7 +28,8 @@ public final class Certificates {
         for (String name : List.of("admin", "broker")) {
             Files.writeString(
                     directory.resolve(name + ".keystore.pem"),
-                    Files.readString(directory.resolve(name + ".key")) + Files.readString(directory.resolve(name + ".pem")));
+                    Files.readString(directory.resolve(name + ".key"))
+                            + Files.readString(directory.resolve(name + ".pem")));
         }
         return new Certificates(directory);
     }
@@ -58,9 +59,13 @@ public final class Certificates {
 
     private Map<String, String> stores(String name) {
         return Map.of(
-                "ssl.truststore.type", "PEM",
-                "ssl.truststore.location", directory.resolve("ca.pem").toString(),
-                "ssl.keystore.type", "PEM",
-                "ssl.keystore.location", directory.resolve(name + ".keystore.pem").toString());
+                "ssl.truststore.type",
+                "PEM",
+                "ssl.truststore.location",
+                directory.resolve("ca.pem").toString(),
+                "ssl.keystore.type",
+                "PEM",
+                "ssl.keystore.location",
+                directory.resolve(name + ".keystore.pem").toString());
     }
 }

@@ -37,14 +37,16 @@ final class ChildProcesses implements AutoCloseable {
         Process process = new ProcessBuilder(command)
                 .directory(home.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(home.resolve("server.log").toFile()))
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(
+                        home.resolve("server.log").toFile()))
                 .start();
         processes.put(broker, process);
         return process;
     }
 
     ProcessHandle process(int broker) {
-        return Objects.requireNonNull(processes.get(broker), "the broker was never started").toHandle();
+        return Objects.requireNonNull(processes.get(broker), "the broker was never started")
+                .toHandle();
     }
 
     List<Long> pids() {

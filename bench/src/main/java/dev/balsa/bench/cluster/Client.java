@@ -22,7 +22,12 @@ public enum Client {
          * @param partition null to let the partitioner choose
          * @param done receives null, or the final failure
          */
-        void send(String topic, @Nullable Integer partition, byte @Nullable [] key, byte[] value, Consumer<@Nullable Exception> done);
+        void send(
+                String topic,
+                @Nullable Integer partition,
+                byte @Nullable [] key,
+                byte[] value,
+                Consumer<@Nullable Exception> done);
 
         default CompletableFuture<Void> send(String topic, int partition, byte[] value) {
             CompletableFuture<Void> acknowledged = new CompletableFuture<>();
@@ -62,6 +67,8 @@ public enum Client {
     }
 
     public static List<TopicPartition> balsaPartitions(String topic, int partitions) {
-        return IntStream.range(0, partitions).mapToObj(partition -> new TopicPartition(topic, partition)).toList();
+        return IntStream.range(0, partitions)
+                .mapToObj(partition -> new TopicPartition(topic, partition))
+                .toList();
     }
 }

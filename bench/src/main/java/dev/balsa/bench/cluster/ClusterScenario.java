@@ -16,7 +16,10 @@ public abstract class ClusterScenario extends Scenario {
 
     public static final String KAFKA = "kafka";
 
-    @Parameters(paramLabel = "SUBJECT", description = "balsa (this checkout), the directory of an unpacked distribution, or kafka if the scenario supports it. Ratios refer to the first.")
+    @Parameters(
+            paramLabel = "SUBJECT",
+            description =
+                    "balsa (this checkout), the directory of an unpacked distribution, or kafka if the scenario supports it. Ratios refer to the first.")
     private List<String> subjects = List.of(BALSA);
 
     protected ClusterScenario(int defaultRounds) {

@@ -69,7 +69,8 @@ public final class KafkaCluster implements LogCluster {
         for (int broker = 1; broker <= brokers; broker++) {
             Runner.delete(home(broker));
             Files.write(Files.createDirectories(home(broker)).resolve("server.properties"), configuration(broker));
-            Process format = java(broker, "kafka.tools.StorageTool", "format", "-t", clusterId, "-c", "server.properties");
+            Process format =
+                    java(broker, "kafka.tools.StorageTool", "format", "-t", clusterId, "-c", "server.properties");
             if (format.onExit().join().exitValue() != 0) {
                 throw new IOException("Kafka's storage cannot be formatted; see the log in " + home(broker));
             }
@@ -88,7 +89,10 @@ public final class KafkaCluster implements LogCluster {
     private Process java(int broker, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(Machine.jdkTool("java")));
         command.addAll(jvmOptions);
-        command.addAll(List.of("-cp", Files.readString(Path.of(System.getProperty("kafka.classpath", ""))).strip()));
+        command.addAll(List.of(
+                "-cp",
+                Files.readString(Path.of(System.getProperty("kafka.classpath", "")))
+                        .strip()));
         command.addAll(List.of(arguments));
         return processes.start(broker, home(broker), command);
     }
@@ -164,7 +168,10 @@ public final class KafkaCluster implements LogCluster {
 
     @Override
     public List<Integer> leaders(String topic) throws Exception {
-        return call(admin -> partitions(admin, topic)).stream().map(partition -> partition.leader() == null ? -1 : partition.leader().id()).toList();
+        return call(admin -> partitions(admin, topic)).stream()
+                .map(partition ->
+                        partition.leader() == null ? -1 : partition.leader().id())
+                .toList();
     }
 
     @Override
@@ -182,11 +189,19 @@ public final class KafkaCluster implements LogCluster {
     }
 
     private boolean isInSync(Admin admin, String topic) throws Exception {
-        return partitions(admin, topic).stream().allMatch(partition -> partition.leader() != null && partition.isr().size() == brokers);
+        return partitions(admin, topic).stream()
+                .allMatch(partition ->
+                        partition.leader() != null && partition.isr().size() == brokers);
     }
 
     private static List<TopicPartitionInfo> partitions(Admin admin, String topic) throws Exception {
-        return admin.describeTopics(List.of(topic)).allTopicNames().get().values().iterator().next().partitions();
+        return admin.describeTopics(List.of(topic))
+                .allTopicNames()
+                .get()
+                .values()
+                .iterator()
+                .next()
+                .partitions();
     }
 
     @FunctionalInterface

@@ -21,7 +21,12 @@ final class KafkaProducerAdapter implements Client.Producer {
     }
 
     @Override
-    public void send(String topic, @Nullable Integer partition, byte @Nullable [] key, byte[] value, Consumer<@Nullable Exception> done) {
+    public void send(
+            String topic,
+            @Nullable Integer partition,
+            byte @Nullable [] key,
+            byte[] value,
+            Consumer<@Nullable Exception> done) {
         var _ = producer.send(new ProducerRecord<>(topic, partition, key, value), (_, failure) -> done.accept(failure));
     }
 

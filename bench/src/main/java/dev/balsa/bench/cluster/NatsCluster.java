@@ -42,12 +42,15 @@ public final class NatsCluster implements Cluster {
     public void start() throws Exception {
         for (int server = 1; server <= BROKERS; server++) {
             Path home = Files.createDirectories(directory.resolve("server-" + server));
-            Files.write(home.resolve("server.conf"), List.of(
-                    "server_name: server-" + server,
-                    "listen: " + processes.address(server),
-                    "jetstream { store_dir: \"" + home.resolve("data") + "\" }",
-                    "cluster { name: compared, listen: " + processes.address(ChildProcesses.PEER_PORT_OFFSET + server)
-                            + ", routes: [" + urls(ChildProcesses.PEER_PORT_OFFSET) + "] }"));
+            Files.write(
+                    home.resolve("server.conf"),
+                    List.of(
+                            "server_name: server-" + server,
+                            "listen: " + processes.address(server),
+                            "jetstream { store_dir: \"" + home.resolve("data") + "\" }",
+                            "cluster { name: compared, listen: "
+                                    + processes.address(ChildProcesses.PEER_PORT_OFFSET + server) + ", routes: ["
+                                    + urls(ChildProcesses.PEER_PORT_OFFSET) + "] }"));
             processes.start(server, home, List.of(PROGRAM, "-c", "server.conf"));
         }
         // Stream creation succeeds once the servers have formed a cluster.

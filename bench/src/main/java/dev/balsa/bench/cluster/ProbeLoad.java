@@ -60,12 +60,16 @@ public final class ProbeLoad implements AutoCloseable {
     /** Starts a closed-loop load: each partition has one record in flight, and pauses for {@link #INTERVAL} after it. */
     public static ProbeLoad sequential(Client.Producer producer, String topic, int partitions) {
         ProbeLoad load = new ProbeLoad(producer, topic, partitions);
-        IntStream.range(0, partitions).forEach(partition -> Thread.ofPlatform().name("probe-" + partition).daemon().start(() -> {
-            while (!load.isClosed) {
-                load.send(partition, System.nanoTime()).join();
-                LockSupport.parkNanos(INTERVAL.toNanos());
-            }
-        }));
+        IntStream.range(0, partitions)
+                .forEach(partition -> Thread.ofPlatform()
+                        .name("probe-" + partition)
+                        .daemon()
+                        .start(() -> {
+                            while (!load.isClosed) {
+                                load.send(partition, System.nanoTime()).join();
+                                LockSupport.parkNanos(INTERVAL.toNanos());
+                            }
+                        }));
         return load;
     }
 
@@ -103,7 +107,12 @@ public final class ProbeLoad implements AutoCloseable {
     }
 
     public double longestGapMs(IntPredicate partitions) {
-        return IntStream.range(0, lastNanos.length).filter(partitions).mapToLong(this::longestGapNanos).max().orElseThrow() / 1e6;
+        return IntStream.range(0, lastNanos.length)
+                        .filter(partitions)
+                        .mapToLong(this::longestGapNanos)
+                        .max()
+                        .orElseThrow()
+                / 1e6;
     }
 
     /** Returns the number of partitions that have acknowledged a record after this moment. */

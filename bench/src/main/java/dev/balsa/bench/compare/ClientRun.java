@@ -104,8 +104,14 @@ public final class ClientRun extends Scenario {
             trial.add("Transactions/s", result.recordsPerSecond() / TransactionLoad.RECORDS_PER_TRANSACTION);
         }
         trial.add("MB/s", result.megabytesPerSecond());
-        report(trial, load.isTransactional() ? "Commit" : "Ack", result.latencies().get(ProduceLoad.ACKNOWLEDGED));
-        report(trial, load.isTransactional() ? "Commit to visibility" : "End to end", result.latencies().get(EndToEndLoad.CONSUMED));
+        report(
+                trial,
+                load.isTransactional() ? "Commit" : "Ack",
+                result.latencies().get(ProduceLoad.ACKNOWLEDGED));
+        report(
+                trial,
+                load.isTransactional() ? "Commit to visibility" : "End to end",
+                result.latencies().get(EndToEndLoad.CONSUMED));
         // A short warm-up may complete no record.
         if (result.bytes() > 0) {
             trial.add("Broker CPU, s/GB", usage.cpuSeconds() / (result.bytes() / 1e9));
@@ -133,7 +139,9 @@ public final class ClientRun extends Scenario {
     private void produce(Trial trial, Meter meter) throws Exception {
         Duration half = trial.seconds(warmUpSeconds / WARM_UP_CLIENTS / 2);
         for (int i = 0; i < WARM_UP_CLIENTS; i++) {
-            produce(load.workload(half, half, load.isPaced() ? Math.max(WARM_UP_PER_SECOND, load.perSecond) : 0), newMeter());
+            produce(
+                    load.workload(half, half, load.isPaced() ? Math.max(WARM_UP_PER_SECOND, load.perSecond) : 0),
+                    newMeter());
         }
         produce(load.workload(trial.seconds(SETTLE_SECONDS), trial.seconds(seconds), load.perSecond), meter);
     }
@@ -152,13 +160,16 @@ public final class ClientRun extends Scenario {
         List<Client.Producer> producers = IntStream.range(0, load == Load.TRANSACTIONS_16 ? 16 : 1)
                 .mapToObj(number -> producer(Map.of("transactional.id", topic + "-" + number)))
                 .toList();
-        new TransactionLoad(load, topic, meter).run(producers, source(true), trial.seconds(warmUpSeconds), trial.seconds(seconds));
+        new TransactionLoad(load, topic, meter)
+                .run(producers, source(true), trial.seconds(warmUpSeconds), trial.seconds(seconds));
     }
 
     /** Fills the topic, reads it repeatedly to warm up, then measures one more read. */
     private void consume(Trial trial, Meter meter) throws Exception {
         Meter fill = newMeter();
-        produce(load.workload(Duration.ZERO, trial.seconds(Math.min(warmUpSeconds, MAX_FILL_SECONDS) + seconds), 0), fill);
+        produce(
+                load.workload(Duration.ZERO, trial.seconds(Math.min(warmUpSeconds, MAX_FILL_SECONDS) + seconds), 0),
+                fill);
         long records = fill.result().records();
         long warmNanos = System.nanoTime() + trial.seconds(warmUpSeconds).toNanos();
         do {
@@ -184,14 +195,20 @@ public final class ClientRun extends Scenario {
 
     private RecordSink sink(RecordSink.Acknowledgements acknowledgements) throws Exception {
         if (contender == Contender.NATS) {
-            return new NatsSink(connection.getOrDefault("bootstrap.servers", ""), topic, load.partitions, acknowledgements);
+            return new NatsSink(
+                    connection.getOrDefault("bootstrap.servers", ""), topic, load.partitions, acknowledgements);
         }
         Client.Producer producer = producer(Map.of());
         return new RecordSink() {
             @Override
             public void send(byte @Nullable [] key, byte[] value, long dueNanos) {
                 int sizeBytes = value.length + (key == null ? 0 : key.length);
-                producer.send(topic, null, key, value, failure -> acknowledgements.onCompletion(dueNanos, sizeBytes, failure));
+                producer.send(
+                        topic,
+                        null,
+                        key,
+                        value,
+                        failure -> acknowledgements.onCompletion(dueNanos, sizeBytes, failure));
             }
 
             @Override

@@ -27,9 +27,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Keeps all clusters up and warm, and loads one at a time. */
-@Command(name = "compare", description = {
-        "Throughput, latency and CPU time of Balsa, Kafka and, if nats-server is on the PATH, NATS JetStream.",
-        "One round takes over half an hour. Needs 8 GiB of memory and 10 GiB of disk."})
+@Command(
+        name = "compare",
+        description = {
+            "Throughput, latency and CPU time of Balsa, Kafka and, if nats-server is on the PATH, NATS JetStream.",
+            "One round takes over half an hour. Needs 8 GiB of memory and 10 GiB of disk."
+        })
 public final class Comparison extends Scenario {
     /**
      * Workloads with slow JIT warm-up on the broker: reads keep few threads busy, 1,000 partitions starve the compiler
@@ -74,13 +77,20 @@ public final class Comparison extends Scenario {
             return switch (this) {
                 // Filling the topic to read also warms up the brokers for producing.
                 case BRIEF -> List.of(Load.READ, Load.KIB);
-                case QUICK -> Stream.of(Load.values()).filter(load -> !SPAN_CHECKPOINTS.contains(load)).toList();
+                case QUICK ->
+                    Stream.of(Load.values())
+                            .filter(load -> !SPAN_CHECKPOINTS.contains(load))
+                            .toList();
                 case FULL -> List.of(Load.values());
             };
         }
     }
 
-    @Option(names = "--profile", paramLabel = "NAME", description = "brief: six minutes of 1 KiB records against tuned Kafka; quick; full: longer, and also 10 and 1,000 partitions.")
+    @Option(
+            names = "--profile",
+            paramLabel = "NAME",
+            description =
+                    "brief: six minutes of 1 KiB records against tuned Kafka; quick; full: longer, and also 10 and 1,000 partitions.")
     private Profile profile = Profile.QUICK;
 
     @Option(names = "--only", split = ",", paramLabel = "WORKLOAD", description = "Any of ${COMPLETION-CANDIDATES}.")
@@ -89,10 +99,15 @@ public final class Comparison extends Scenario {
     @Option(names = "--tls", description = "Give Balsa and Kafka mutual TLS on every connection, and authorization.")
     private boolean usesTls;
 
-    @Option(names = "--kafka-client", description = "Use Kafka's client for Balsa too. The brief profile then produces to Kafka with fsync.")
+    @Option(
+            names = "--kafka-client",
+            description = "Use Kafka's client for Balsa too. The brief profile then produces to Kafka with fsync.")
     private boolean usesKafkaClient;
 
-    @Option(names = "--docs", paramLabel = "DIRECTORY", description = "Rewrite the tables and charts of this documentation directory.")
+    @Option(
+            names = "--docs",
+            paramLabel = "DIRECTORY",
+            description = "Rewrite the tables and charts of this documentation directory.")
     private @Nullable Path docs;
 
     private final Map<Contender, Cluster> clusters = new EnumMap<>(Contender.class);
@@ -103,12 +118,18 @@ public final class Comparison extends Scenario {
 
     @Override
     protected void run(Runner runner) throws IOException {
-        require(docs == null || !(usesTls || usesKafkaClient || profile == Profile.BRIEF), "--docs publishes only plaintext gRPC results of the quick or full profile; omit it");
+        require(
+                docs == null || !(usesTls || usesKafkaClient || profile == Profile.BRIEF),
+                "--docs publishes only plaintext gRPC results of the quick or full profile; omit it");
         List<Load> loads = only == null ? profile.loads() : only;
         runner.once("Machine", Runtime.getRuntime().availableProcessors() + " cores", trial -> {
             Path directory = trial.directory();
             Probes.take(trial);
-            try (BalsaCluster balsa = new BalsaCluster(directory.resolve("balsa"), ClusterScenario.BALSA, Cluster.BROKERS, List.of(BalsaCluster.PREALLOCATED_JOURNAL));
+            try (BalsaCluster balsa = new BalsaCluster(
+                            directory.resolve("balsa"),
+                            ClusterScenario.BALSA,
+                            Cluster.BROKERS,
+                            List.of(BalsaCluster.PREALLOCATED_JOURNAL));
                     KafkaCluster kafka = new KafkaCluster(directory.resolve("kafka"), Cluster.BROKERS, List.of());
                     NatsCluster nats = new NatsCluster(directory.resolve("nats"))) {
                 if (usesTls) {
@@ -138,7 +159,9 @@ public final class Comparison extends Scenario {
     }
 
     private List<String> contenders(Load load) {
-        Contender kafka = usesKafkaClient && load.contenders().contains(Contender.KAFKA_FSYNC) ? Contender.KAFKA_FSYNC : Contender.KAFKA;
+        Contender kafka = usesKafkaClient && load.contenders().contains(Contender.KAFKA_FSYNC)
+                ? Contender.KAFKA_FSYNC
+                : Contender.KAFKA;
         return load.contenders().stream()
                 .filter(contender -> clusters.containsKey(contender.system()))
                 .filter(contender -> profile != Profile.BRIEF || contender == Contender.BALSA || contender == kafka)
@@ -174,14 +197,20 @@ public final class Comparison extends Scenario {
         runClient(trial, load, warmUpSeconds, seconds).forEach(sample -> trial.add(sample.metric(), sample.value()));
     }
 
-    private List<Report.Sample> runClient(Trial trial, Load load, double warmUpSeconds, double seconds) throws Exception {
+    private List<Report.Sample> runClient(Trial trial, Load load, double warmUpSeconds, double seconds)
+            throws Exception {
         Contender contender = Contender.labelled(trial.subject());
         Cluster cluster = Objects.requireNonNull(clusters.get(contender.system()));
         Client client = contender == Contender.BALSA && !usesKafkaClient ? Client.BALSA : Client.KAFKA;
         String topic = trial.directory().getFileName().toString();
         List<String> arguments = new ArrayList<>(List.of(
-                "client", "--load=" + load, "--contender=" + contender, "--client=" + client, "--topic=" + topic,
-                "--warm-up=" + warmUpSeconds, "--seconds=" + seconds));
+                "client",
+                "--load=" + load,
+                "--contender=" + contender,
+                "--client=" + client,
+                "--topic=" + topic,
+                "--warm-up=" + warmUpSeconds,
+                "--seconds=" + seconds));
         cluster.pids().forEach(pid -> arguments.add("--broker-pid=" + pid));
         cluster.clientOptions(client).forEach((key, value) -> arguments.add("--connection=" + key + "=" + value));
         cluster.createTopic(topic, load.partitions, contender.topicOptions());

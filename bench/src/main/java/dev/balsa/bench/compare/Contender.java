@@ -19,7 +19,10 @@ enum Contender {
     }
 
     static Contender labelled(String label) {
-        return Stream.of(values()).filter(contender -> contender.label.equals(label)).findAny().orElseThrow();
+        return Stream.of(values())
+                .filter(contender -> contender.label.equals(label))
+                .findAny()
+                .orElseThrow();
     }
 
     /** Returns the contender that stands for this one's brokers. */

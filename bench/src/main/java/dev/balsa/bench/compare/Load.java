@@ -43,7 +43,8 @@ enum Load {
             case STEADY -> EnumSet.of(Contender.BALSA, Contender.KAFKA, Contender.KAFKA_FSYNC, Contender.NATS);
             case SMALL, MANY, IDLE -> EnumSet.of(Contender.BALSA, Contender.KAFKA, Contender.KAFKA_FSYNC);
             case TEN, THOUSAND -> EnumSet.of(Contender.BALSA);
-            case TEXT, END_TO_END, READ, TRANSACTIONS_1, TRANSACTIONS_16 -> EnumSet.of(Contender.BALSA, Contender.KAFKA);
+            case TEXT, END_TO_END, READ, TRANSACTIONS_1, TRANSACTIONS_16 ->
+                EnumSet.of(Contender.BALSA, Contender.KAFKA);
         };
     }
 

@@ -24,7 +24,8 @@ final class NatsSink implements RecordSink {
     private final Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
     private int next;
 
-    NatsSink(String bootstrap, String topic, int partitions, Acknowledgements acknowledgements) throws IOException, InterruptedException {
+    NatsSink(String bootstrap, String topic, int partitions, Acknowledgements acknowledgements)
+            throws IOException, InterruptedException {
         this.topic = topic;
         this.partitions = partitions;
         this.acknowledgements = acknowledgements;

@@ -67,7 +67,10 @@ final class Probes {
     }
 
     private static FileChannel scratchFile(Path directory) throws IOException {
-        return FileChannel.open(Files.createTempFile(directory, "probe", ".bin"), StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE);
+        return FileChannel.open(
+                Files.createTempFile(directory, "probe", ".bin"),
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE);
     }
 
     /** Overwrites a preallocated file. */
@@ -92,7 +95,8 @@ final class Probes {
         new SplittableRandom(1).nextBytes(noise);
         Callable<Double> writer = () -> {
             try (FileChannel file = scratchFile(directory)) {
-                return synced(file, ByteBuffer.allocateDirect(APPEND_BYTES).put(noise), appends).getMean();
+                return synced(file, ByteBuffer.allocateDirect(APPEND_BYTES).put(noise), appends)
+                        .getMean();
             }
         };
         double slowestNanos = 0;
@@ -120,7 +124,8 @@ final class Probes {
                         .build())
                 .build()
                 .start();
-        ManagedChannel channel = GrpcChannels.builder("127.0.0.1:" + server.getPort()).build();
+        ManagedChannel channel =
+                GrpcChannels.builder("127.0.0.1:" + server.getPort()).build();
         try {
             BytesValue request = BytesValue.of(ByteString.copyFrom(new byte[100]));
             Trial.Step echo = () -> {

@@ -39,14 +39,19 @@ final class ResultsPage {
     /** Results with slowed fsyncs have a section of their own, and no charts. */
     static void rewrite(Path docs, String profile, Report report) throws IOException {
         String slowSync = System.getenv("SLOW_SYNC_US");
-        String title = "Profile `" + profile + "`" + (slowSync == null ? "." : ", with " + slowSync + " us added to every fsync.");
-        replace(docs.resolve("reference/benchmark-results.md"), slowSync == null ? "measured" : "slow sync", title + "\n\n" + report.markdown());
+        String title = "Profile `" + profile + "`"
+                + (slowSync == null ? "." : ", with " + slowSync + " us added to every fsync.");
+        replace(
+                docs.resolve("reference/benchmark-results.md"),
+                slowSync == null ? "measured" : "slow sync",
+                title + "\n\n" + report.markdown());
         for (Load load : Load.values()) {
             String metric = load.isPaced() ? ClientRun.ACK_P99 : ClientRun.RECORDS_PER_SECOND;
             Map<String, Double> bars = report.medians(load.label, metric);
             if (slowSync == null && bars.size() > 1) {
                 String name = load.name().toLowerCase(Locale.ROOT).replace('_', '-');
-                Files.writeString(docs.resolve("images/benchmarks-" + name + ".svg"), chart(load.label + ": " + metric, bars));
+                Files.writeString(
+                        docs.resolve("images/benchmarks-" + name + ".svg"), chart(load.label + ": " + metric, bars));
             }
         }
     }
@@ -71,7 +76,8 @@ final class ResultsPage {
         for (var bar : values.entrySet()) {
             long length = Math.max(1, Math.round((WIDTH - LABEL_WIDTH - VALUE_WIDTH) * bar.getValue() / largest));
             String color = bar.getKey().equals(Contender.BALSA.label) ? "#0b7285" : "#adb5bd";
-            bars.append(String.format(Locale.ROOT, BAR, LABEL_WIDTH, y, bar.getKey(), length, color, Report.format(bar.getValue())));
+            bars.append(String.format(
+                    Locale.ROOT, BAR, LABEL_WIDTH, y, bar.getKey(), length, color, Report.format(bar.getValue())));
             y += ROW_HEIGHT;
         }
         return String.format(Locale.ROOT, CHART, WIDTH, y + 14, title, bars);

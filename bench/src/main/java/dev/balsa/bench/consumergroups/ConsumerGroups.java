@@ -33,7 +33,8 @@ public final class ConsumerGroups extends ClusterScenario {
     @Override
     protected void measure(Trial trial) throws Exception {
         try (BalsaCluster cluster = balsa(trial);
-                CoordinatorChannels channels = new CoordinatorChannels(cluster.processes().endpoint(1))) {
+                CoordinatorChannels channels =
+                        new CoordinatorChannels(cluster.processes().endpoint(1))) {
             cluster.start();
             cluster.admin().createTopic(new NewTopic(TOPIC, members, 1));
             List<Long> pids = cluster.pids();
@@ -46,7 +47,8 @@ public final class ConsumerGroups extends ClusterScenario {
             rebalance(trial, channels, "sticky");
             rebalance(trial, channels, "range");
             for (int i = 0; i < idleGroups; i += COMMITTERS) {
-                new CommitLoad(channels, TOPIC, "idle-" + i + "-", Math.min(COMMITTERS, idleGroups - i), 1).measure(Duration.ZERO, Duration.ofSeconds(1));
+                new CommitLoad(channels, TOPIC, "idle-" + i + "-", Math.min(COMMITTERS, idleGroups - i), 1)
+                        .measure(Duration.ZERO, Duration.ofSeconds(1));
             }
             idle(trial, pids, "with " + idleGroups + " more groups");
         }
@@ -58,8 +60,10 @@ public final class ConsumerGroups extends ClusterScenario {
     }
 
     /** Also reports CPU time per request, which indicates capacity even on a busy machine. */
-    private static void commit(Trial trial, List<Long> pids, CoordinatorChannels channels, int consumers, int offsets) throws InterruptedException {
-        CommitLoad load = new CommitLoad(channels, TOPIC, "committer-" + consumers + "-" + offsets + "-", consumers, offsets);
+    private static void commit(Trial trial, List<Long> pids, CoordinatorChannels channels, int consumers, int offsets)
+            throws InterruptedException {
+        CommitLoad load =
+                new CommitLoad(channels, TOPIC, "committer-" + consumers + "-" + offsets + "-", consumers, offsets);
         double brokersBefore = Machine.cpuSeconds(pids);
         double clientBefore = Machine.ownCpuSeconds();
         double rate = load.measure(trial.seconds(5), trial.seconds(15));
@@ -76,7 +80,8 @@ public final class ConsumerGroups extends ClusterScenario {
         String group = "large-" + assignor;
         LongAdder failures = new LongAdder();
         List<BenchMember> all = IntStream.range(0, members)
-                .mapToObj(i -> new BenchMember(GroupServiceGrpc.newStub(channels.to(group, i)), group, TOPIC, assignor, failures))
+                .mapToObj(i -> new BenchMember(
+                        GroupServiceGrpc.newStub(channels.to(group, i)), group, TOPIC, assignor, failures))
                 .toList();
         all.forEach(BenchMember::join);
         trial.time(assignor + ": " + members + " members join, until stable", () -> awaitStable(all));
@@ -90,7 +95,9 @@ public final class ConsumerGroups extends ClusterScenario {
     /** Waits until all partitions are assigned evenly. */
     private void awaitStable(List<BenchMember> active) {
         int ceiling = Math.ceilDiv(members, active.size());
-        Await.until("a stable group", () -> active.stream().allMatch(member -> member.hasJoined() && member.partitions() <= ceiling)
-                && active.stream().mapToInt(BenchMember::partitions).sum() == members);
+        Await.until(
+                "a stable group",
+                () -> active.stream().allMatch(member -> member.hasJoined() && member.partitions() <= ceiling)
+                        && active.stream().mapToInt(BenchMember::partitions).sum() == members);
     }
 }

@@ -31,7 +31,11 @@ public final class Machine {
      */
     public record Usage(double cpuSeconds, long writtenBytes, long ticks, long stolenTicks) {
         public Usage since(Usage before) {
-            return new Usage(cpuSeconds - before.cpuSeconds, writtenBytes - before.writtenBytes, ticks - before.ticks, stolenTicks - before.stolenTicks);
+            return new Usage(
+                    cpuSeconds - before.cpuSeconds,
+                    writtenBytes - before.writtenBytes,
+                    ticks - before.ticks,
+                    stolenTicks - before.stolenTicks);
         }
     }
 
@@ -50,7 +54,9 @@ public final class Machine {
             writtenBytes += Files.exists(Path.of("/proc/self/io")) ? number(pid + "/io", "write_bytes:") : 0;
         }
         String[] columns = read("stat").split("\\s+", -1);
-        long ticks = Arrays.stream(columns, 1, STOLEN_COLUMN + 1).mapToLong(Long::parseLong).sum();
+        long ticks = Arrays.stream(columns, 1, STOLEN_COLUMN + 1)
+                .mapToLong(Long::parseLong)
+                .sum();
         return new Usage(cpuTicks / TICKS_PER_SECOND, writtenBytes, ticks, Long.parseLong(columns[STOLEN_COLUMN]));
     }
 
@@ -72,17 +78,25 @@ public final class Machine {
 
     /** Returns the mean per process. */
     public static double residentMib(List<Long> pids) {
-        return pids.stream().mapToLong(pid -> number(pid + "/status", "VmRSS:")).average().orElseThrow() / 1024;
+        return pids.stream()
+                        .mapToLong(pid -> number(pid + "/status", "VmRSS:"))
+                        .average()
+                        .orElseThrow()
+                / 1024;
     }
 
     /** Returns the count of the process with the most. */
     public static int openFiles(List<Long> pids) {
-        return pids.stream().mapToInt(pid -> Objects.requireNonNull(new File("/proc/" + pid + "/fd").list()).length).max().orElseThrow();
+        return pids.stream()
+                .mapToInt(pid -> Objects.requireNonNull(new File("/proc/" + pid + "/fd").list()).length)
+                .max()
+                .orElseThrow();
     }
 
     /** Returns the size of a JVM's reachable objects. Forces a full garbage collection. */
     public static long liveHeapBytes(long pid) throws IOException {
-        String histogram = run(jdkTool("jcmd"), Long.toString(pid), "GC.class_histogram").strip();
+        String histogram =
+                run(jdkTool("jcmd"), Long.toString(pid), "GC.class_histogram").strip();
         return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
     }
 
@@ -107,7 +121,11 @@ public final class Machine {
     }
 
     private static long number(String file, String label) {
-        return read(file).lines().filter(line -> line.startsWith(label)).mapToLong(line -> Long.parseLong(line.replaceAll("\\D", ""))).sum();
+        return read(file)
+                .lines()
+                .filter(line -> line.startsWith(label))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+                .sum();
     }
 
     private static String read(String file) {

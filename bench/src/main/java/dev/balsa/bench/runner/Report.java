@@ -59,7 +59,9 @@ public final class Report {
 
     private double[] sorted(String table, String metric, String subject) {
         return samples.stream()
-                .filter(sample -> sample.table().equals(table) && sample.metric().equals(metric) && sample.subject().equals(subject))
+                .filter(sample -> sample.table().equals(table)
+                        && sample.metric().equals(metric)
+                        && sample.subject().equals(subject))
                 .mapToDouble(Sample::value)
                 .sorted()
                 .toArray();

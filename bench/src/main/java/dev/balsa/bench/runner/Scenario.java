@@ -13,13 +13,23 @@ import picocli.CommandLine.Spec;
 /** A command of {@code bench/run}. It prints its report even if it fails, and exits with 1 if any trial has failed. */
 @Command(showDefaultValues = true, sortOptions = false)
 public abstract class Scenario implements Callable<Integer> {
-    @Option(names = "--rounds", paramLabel = "N", description = "Trials per subject. Every other round reverses the order.")
+    @Option(
+            names = "--rounds",
+            paramLabel = "N",
+            description = "Trials per subject. Every other round reverses the order.")
     private int rounds;
 
-    @Option(names = "--scale", paramLabel = "FACTOR", description = "Multiplies warm-ups, measured periods and amounts of data. 0.05 only shows that a scenario runs.")
+    @Option(
+            names = "--scale",
+            paramLabel = "FACTOR",
+            description =
+                    "Multiplies warm-ups, measured periods and amounts of data. 0.05 only shows that a scenario runs.")
     private double scale = 1;
 
-    @Option(names = "--work", paramLabel = "DIRECTORY", description = "Holds data and logs, so it should be on the disk under test.")
+    @Option(
+            names = "--work",
+            paramLabel = "DIRECTORY",
+            description = "Holds data and logs, so it should be on the disk under test.")
     private Path work = Path.of(System.getProperty("bench.work", System.getProperty("java.io.tmpdir")));
 
     @Option(names = "--json", paramLabel = "FILE", description = "Also write every sample to this file.")
@@ -37,7 +47,8 @@ public abstract class Scenario implements Callable<Integer> {
     /** Rejects the command line unless the condition holds. */
     protected final void require(boolean condition, String message) {
         if (!condition) {
-            throw new CommandLine.ParameterException(Objects.requireNonNull(spec).commandLine(), message);
+            throw new CommandLine.ParameterException(
+                    Objects.requireNonNull(spec).commandLine(), message);
         }
     }
 

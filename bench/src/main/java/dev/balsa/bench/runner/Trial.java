@@ -92,10 +92,14 @@ public final class Trial {
         Path log = directory.resolve("fork.log");
         List<String> command = new ArrayList<>(List.of(Machine.jdkTool("java")));
         command.addAll(jvmOptions);
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), runner.main().getName()));
+        command.addAll(List.of(
+                "-cp", System.getProperty("java.class.path"), runner.main().getName()));
         command.addAll(arguments);
         command.addAll(List.of("--rounds=1", "--scale=" + runner.scale(), "--work=" + directory, "--json=" + json));
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
         Thread killer = Thread.ofPlatform().unstarted(process::destroyForcibly);
         Runtime.getRuntime().addShutdownHook(killer);
         try {

@@ -16,9 +16,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Uses each distribution's own client, in new JVMs, so that the results include their warm-up. */
-@Command(name = "builds", description = {
-        "Throughput, CPU time and failover of Balsa distributions side by side.",
-        "A trial is a new cluster that takes 1 KiB records at full speed, serves them to a consumer, and loses a leader to kill -9 under a light load. It takes 30 to 80 s. BALSA_JAVA_OPTS applies to all subjects."})
+@Command(
+        name = "builds",
+        description = {
+            "Throughput, CPU time and failover of Balsa distributions side by side.",
+            "A trial is a new cluster that takes 1 KiB records at full speed, serves them to a consumer, and loses a leader to kill -9 under a light load. It takes 30 to 80 s. BALSA_JAVA_OPTS applies to all subjects."
+        })
 public final class Builds extends ClusterScenario {
     private static final String TOPIC = "load";
     private static final int RECORD_BYTES = 1024;
@@ -37,14 +40,17 @@ public final class Builds extends ClusterScenario {
             cluster.start();
             int count = trial.scaled(records);
             double cpuBefore = Machine.cpuSeconds(cluster.pids());
-            JsonObject produced = cluster.perf("produce " + TOPIC + " --warm-up 0 --record-size " + RECORD_BYTES + " -n " + count);
+            JsonObject produced =
+                    cluster.perf("produce " + TOPIC + " --warm-up 0 --record-size " + RECORD_BYTES + " -n " + count);
             double cpuSeconds = Machine.cpuSeconds(cluster.pids()) - cpuBefore;
             trial.add("Produce, MB/s", produced.get("megabytesPerSecond").getAsDouble());
             trial.add("Broker CPU, s/GB", cpuSeconds / (count / 1e9 * RECORD_BYTES));
-            trial.add("Producer CPU, s/GB", produced.get("clientCpuSecondsPerGb").getAsDouble());
+            trial.add(
+                    "Producer CPU, s/GB", produced.get("clientCpuSecondsPerGb").getAsDouble());
             JsonObject consumed = cluster.perf("consume " + TOPIC);
             trial.add("Consume, MB/s", consumed.get("megabytesPerSecond").getAsDouble());
-            trial.add("Consumer CPU, s/GB", consumed.get("clientCpuSecondsPerGb").getAsDouble());
+            trial.add(
+                    "Consumer CPU, s/GB", consumed.get("clientCpuSecondsPerGb").getAsDouble());
             trial.add("Failover, ms", failOver(cluster));
         }
     }
@@ -53,7 +59,8 @@ public final class Builds extends ClusterScenario {
     private static double failOver(BalsaCluster cluster) throws Exception {
         long before = written(cluster);
         try (ExecutorService background = Executors.newSingleThreadExecutor()) {
-            Future<JsonObject> load = background.submit(() -> cluster.perf("produce " + TOPIC + " --throughput 500 --keys 100 --warm-up 3 --seconds 5"));
+            Future<JsonObject> load = background.submit(
+                    () -> cluster.perf("produce " + TOPIC + " --throughput 500 --keys 100 --warm-up 3 --seconds 5"));
             // The first record, and not the start of the client's JVM, marks the start of its warm-up.
             Await.untilRemote("the first record", () -> load.isDone() || written(cluster) > before);
             Await.pause(Duration.ofSeconds(3));
@@ -64,11 +71,16 @@ public final class Builds extends ClusterScenario {
             if (isLate) {
                 throw new IllegalStateException("the load ended before the kill; the machine is too busy");
             }
-            return latencies.getAsJsonObject(ProduceLoad.ACKNOWLEDGED).get("max").getAsDouble();
+            return latencies
+                    .getAsJsonObject(ProduceLoad.ACKNOWLEDGED)
+                    .get("max")
+                    .getAsDouble();
         }
     }
 
     private static long written(BalsaCluster cluster) {
-        return cluster.admin().describeReplication(TOPIC).stream().mapToLong(ReplicationDescription::highWatermark).sum();
+        return cluster.admin().describeReplication(TOPIC).stream()
+                .mapToLong(ReplicationDescription::highWatermark)
+                .sum();
     }
 }

@@ -32,9 +32,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Uses Kafka's clients for both systems. */
-@Command(name = "compaction", description = {
-        "The time to compact one partition on one broker, and produce latency meanwhile. Supports kafka.",
-        "Writes distinct keys and a quarter as many updates, then sets cleanup.policy=compact. Needs about 4 GB of disk."})
+@Command(
+        name = "compaction",
+        description = {
+            "The time to compact one partition on one broker, and produce latency meanwhile. Supports kafka.",
+            "Writes distinct keys and a quarter as many updates, then sets cleanup.policy=compact. Needs about 4 GB of disk."
+        })
 public final class Compaction extends ClusterScenario {
     private static final TopicPartition KEYS = new TopicPartition("keys", 0);
     private static final String PROBE_TOPIC = "probe";
@@ -65,7 +68,10 @@ public final class Compaction extends ClusterScenario {
                 ? new KafkaCluster(trial.directory(), 1, List.of("log.cleaner.backoff.ms=100"))
                 : new BalsaCluster(trial.directory(), trial.subject(), 1, List.of(BalsaCluster.PREALLOCATED_JOURNAL))) {
             broker.start();
-            broker.createTopic(KEYS.topic(), 1, Map.of("segment.bytes", Integer.toString(SEGMENT_BYTES), "min.cleanable.dirty.ratio", "0"));
+            broker.createTopic(
+                    KEYS.topic(),
+                    1,
+                    Map.of("segment.bytes", Integer.toString(SEGMENT_BYTES), "min.cleanable.dirty.ratio", "0"));
             broker.createTopic(PROBE_TOPIC, 1, Map.of());
             int count = trial.scaled(keys);
             long lastOffset = fill(broker, count);
@@ -88,15 +94,23 @@ public final class Compaction extends ClusterScenario {
             // The quiet phase polls as well, so that cleaning is the only difference. Its first run is a warm-up.
             Trial.Step idle = () -> {
                 long endNanos = System.nanoTime() + trial.seconds(10).toNanos();
-                Await.poll("the end of the quiet phase", Await.TIMEOUT, POLL_INTERVAL, () -> !isCleaned.call() && System.nanoTime() - endNanos >= 0);
+                Await.poll(
+                        "the end of the quiet phase",
+                        Await.TIMEOUT,
+                        POLL_INTERVAL,
+                        () -> !isCleaned.call() && System.nanoTime() - endNanos >= 0);
             };
             idle.run();
             Histogram quiet = load.latenciesDuring(idle);
 
             long startNanos = System.nanoTime();
             var compact = new AlterConfigOp(new ConfigEntry("cleanup.policy", "compact"), AlterConfigOp.OpType.SET);
-            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, KEYS.topic()), List.of(compact))).all().get();
-            Histogram cleaning = load.latenciesDuring(() -> Await.poll("the end of compaction", Await.TIMEOUT, POLL_INTERVAL, isCleaned));
+            admin.incrementalAlterConfigs(
+                            Map.of(new ConfigResource(ConfigResource.Type.TOPIC, KEYS.topic()), List.of(compact)))
+                    .all()
+                    .get();
+            Histogram cleaning = load.latenciesDuring(
+                    () -> Await.poll("the end of compaction", Await.TIMEOUT, POLL_INTERVAL, isCleaned));
             double seconds = Await.secondsSince(startNanos);
             if (load.failures() > 0) {
                 throw new IllegalStateException(load.failures() + " writes failed");
@@ -114,7 +128,8 @@ public final class Compaction extends ClusterScenario {
         SplittableRandom random = new SplittableRandom(1);
         // With a larger buffer, this JVM spends most of its time copying the futures of buffered records.
         var options = options(broker, Map.of("batch.size", "131072", "linger.ms", "50", "buffer.memory", "1048576"));
-        try (var producer = new KafkaProducer<>(new HashMap<>(options), new ByteArraySerializer(), new ByteArraySerializer())) {
+        try (var producer =
+                new KafkaProducer<>(new HashMap<>(options), new ByteArraySerializer(), new ByteArraySerializer())) {
             for (int key = 0; key < keys; key++) {
                 var _ = producer.send(record(key, VALUE_BYTES));
                 if (key % KEYS_PER_UPDATE == 0) {
@@ -131,7 +146,8 @@ public final class Compaction extends ClusterScenario {
     }
 
     private static ProducerRecord<byte[], byte[]> record(long key, int valueBytes) {
-        byte[] bytes = ByteBuffer.allocate(2 * Long.BYTES).putLong(key).putLong(~key).array();
+        byte[] bytes =
+                ByteBuffer.allocate(2 * Long.BYTES).putLong(key).putLong(~key).array();
         return new ProducerRecord<>(KEYS.topic(), 0, bytes, new byte[valueBytes]);
     }
 
@@ -150,12 +166,14 @@ public final class Compaction extends ClusterScenario {
             }
         }
         if (records != keys || seen.cardinality() != keys) {
-            throw new IllegalStateException(records + " records of " + seen.cardinality() + " keys are left, not " + keys);
+            throw new IllegalStateException(
+                    records + " records of " + seen.cardinality() + " keys are left, not " + keys);
         }
     }
 
     private static KafkaConsumer<byte[], byte[]> consumer(Cluster broker, Map<String, String> more) {
-        var consumer = new KafkaConsumer<>(new HashMap<>(options(broker, more)), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        var consumer = new KafkaConsumer<>(
+                new HashMap<>(options(broker, more)), new ByteArrayDeserializer(), new ByteArrayDeserializer());
         consumer.assign(List.of(KEYS));
         return consumer;
     }

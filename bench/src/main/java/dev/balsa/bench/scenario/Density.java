@@ -21,9 +21,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Measures a cluster that is empty, has idle partitions, has a waiting consumer, and loses a broker. */
-@Command(name = "density", description = {
-        "The cost of many idle partitions: disk, creation, CPU, memory, the first write, failover. Supports kafka.",
-        "Brokers get a 1 GiB heap and 20,000 file descriptors. A trial takes two to four minutes."})
+@Command(
+        name = "density",
+        description = {
+            "The cost of many idle partitions: disk, creation, CPU, memory, the first write, failover. Supports kafka.",
+            "Brokers get a 1 GiB heap and 20,000 file descriptors. A trial takes two to four minutes."
+        })
 public final class Density extends ClusterScenario {
     private static final double SETTLE_SECONDS = 20;
     private static final double MEASURED_SECONDS = 10;
@@ -52,13 +55,17 @@ public final class Density extends ClusterScenario {
             trial.add("Disk per empty broker, MiB", settledMib(trial.directory().toFile()) / Cluster.BROKERS);
             topics.create(trial, cluster);
             trial.pause(SETTLE_SECONDS);
-            trial.add("Idle CPU per broker, % of a core", Machine.cpuPercent(pids, () -> trial.pause(MEASURED_SECONDS)));
+            trial.add(
+                    "Idle CPU per broker, % of a core", Machine.cpuPercent(pids, () -> trial.pause(MEASURED_SECONDS)));
             trial.add("Resident memory per broker, MiB", Machine.residentMib(pids));
             trial.add("Open files per broker", Machine.openFiles(pids));
             Client client = cluster.client();
-            try (RecordSource source = client.source(cluster.clientOptions(client), topics.names().getFirst(), topics.partitionsEach(), false)) {
+            try (RecordSource source = client.source(
+                    cluster.clientOptions(client), topics.names().getFirst(), topics.partitionsEach(), false)) {
                 poll(source, trial.seconds(SETTLE_SECONDS));
-                trial.add("CPU with a consumer waiting on one topic, %", Machine.cpuPercent(pids, () -> poll(source, trial.seconds(MEASURED_SECONDS))));
+                trial.add(
+                        "CPU with a consumer waiting on one topic, %",
+                        Machine.cpuPercent(pids, () -> poll(source, trial.seconds(MEASURED_SECONDS))));
             }
             writeFirst(trial, cluster, topics);
             failOver(trial, cluster, topics);
@@ -80,7 +87,9 @@ public final class Density extends ClusterScenario {
     /** Tolerates files that are renamed meanwhile. */
     private static double mib(File file) {
         File[] children = file.listFiles();
-        return children == null ? file.length() / MIB : Stream.of(children).mapToDouble(Density::mib).sum();
+        return children == null
+                ? file.length() / MIB
+                : Stream.of(children).mapToDouble(Density::mib).sum();
     }
 
     private static void poll(RecordSource source, Duration duration) {
@@ -110,7 +119,9 @@ public final class Density extends ClusterScenario {
 
     /** Every election raises this sum. */
     private static double leaderEpochs(BalsaCluster cluster, String topic) {
-        return cluster.admin().describeTopic(topic).partitions().stream().mapToDouble(PartitionDescription::leaderEpoch).sum();
+        return cluster.admin().describeTopic(topic).partitions().stream()
+                .mapToDouble(PartitionDescription::leaderEpoch)
+                .sum();
     }
 
     /** The active topic is one from the middle, so that no order of elections favors it. */

@@ -20,9 +20,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** A partition's outage is its longest gap between acknowledgements. The method is the same for Balsa and Kafka. */
-@Command(name = "leader-kills", description = {
-        "The write outage when a leader is killed or frozen. Supports kafka.",
-        "One client writes synchronously to each of 12 partitions. Every fourth victim is the active controller, and every ten kills add one freeze and one period without a fault. A kill takes about 6 s for Balsa and 30 s for Kafka."})
+@Command(
+        name = "leader-kills",
+        description = {
+            "The write outage when a leader is killed or frozen. Supports kafka.",
+            "One client writes synchronously to each of 12 partitions. Every fourth victim is the active controller, and every ten kills add one freeze and one period without a fault. A kill takes about 6 s for Balsa and 30 s for Kafka."
+        })
 public final class LeaderKills extends ClusterScenario {
     private static final String TOPIC = "kills";
     private static final int PARTITIONS = 12;
@@ -69,7 +72,8 @@ public final class LeaderKills extends ClusterScenario {
             cluster.createTopic(TOPIC, PARTITIONS, Map.of());
             cluster.awaitRecovery(1, TOPIC);
             Client client = usesKafkaClient ? Client.KAFKA : cluster.client();
-            try (ProbeLoad load = ProbeLoad.sequential(client.producer(cluster.clientOptions(client)), TOPIC, PARTITIONS)) {
+            try (ProbeLoad load =
+                    ProbeLoad.sequential(client.producer(cluster.clientOptions(client)), TOPIC, PARTITIONS)) {
                 trial.pause(warmUpSeconds);
                 load.awaitAcknowledgedAfter(System.nanoTime());
                 new Series(trial, cluster, load).run(kills, minutes);
@@ -133,7 +137,8 @@ public final class LeaderKills extends ClusterScenario {
             }
             // Responses that were in flight may still arrive after the process has stopped.
             load.awaitAcknowledgedAfter(System.nanoTime() + STEADY_PERIOD.toNanos());
-            trial.progress("broker " + victim + (isFreeze ? " frozen" : " killed") + ", longest gap in ms: " + Report.format(load.longestGapMs(_ -> true)));
+            trial.progress("broker " + victim + (isFreeze ? " frozen" : " killed") + ", longest gap in ms: "
+                    + Report.format(load.longestGapMs(_ -> true)));
             if (isFreeze) {
                 collect("Leader frozen", isOwn);
                 cluster.signal("CONT", victim);

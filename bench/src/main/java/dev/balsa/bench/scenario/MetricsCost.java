@@ -22,9 +22,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Alternates between brokers that are scraped and brokers without an HTTP listener. */
-@Command(name = "metrics", description = {
-        "The brokers' CPU time per GB with and without metrics.",
-        "A trial is a new cluster that takes records at full speed and serves them to a consumer, after a warm-up of the same size."})
+@Command(
+        name = "metrics",
+        description = {
+            "The brokers' CPU time per GB with and without metrics.",
+            "A trial is a new cluster that takes records at full speed and serves them to a consumer, after a warm-up of the same size."
+        })
 public final class MetricsCost extends Scenario {
     private static final String WITHOUT = "Without metrics";
 
@@ -52,10 +55,12 @@ public final class MetricsCost extends Scenario {
     private void measure(Trial trial) throws Exception {
         boolean hasMetrics = !trial.subject().equals(WITHOUT);
         List<String> configs = hasMetrics ? List.of() : List.of("http.listener=");
-        try (BalsaCluster cluster = new BalsaCluster(trial.directory(), ClusterScenario.BALSA, Cluster.BROKERS, configs);
+        try (BalsaCluster cluster =
+                        new BalsaCluster(trial.directory(), ClusterScenario.BALSA, Cluster.BROKERS, configs);
                 ScheduledExecutorService scraper = Executors.newSingleThreadScheduledExecutor()) {
             cluster.start();
-            Future<?> scrapes = scraper.scheduleWithFixedDelay(hasMetrics ? () -> scrape(cluster) : () -> {}, 0, scrapeSeconds, TimeUnit.SECONDS);
+            Future<?> scrapes = scraper.scheduleWithFixedDelay(
+                    hasMetrics ? () -> scrape(cluster) : () -> {}, 0, scrapeSeconds, TimeUnit.SECONDS);
             int count = trial.scaled(records);
             load(cluster, "warm-up", count);
             double before = Machine.cpuSeconds(cluster.pids());
@@ -75,8 +80,12 @@ public final class MetricsCost extends Scenario {
 
     private static void scrape(BalsaCluster cluster) {
         for (int broker = 1; broker <= Cluster.BROKERS; broker++) {
-            int port = URI.create("tcp://" + cluster.processes().endpoint(broker)).getPort() + HTTP_PORT_OFFSET;
-            try (InputStream body = URI.create("http://127.0.0.1:" + port + "/metrics").toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
+            int port =
+                    URI.create("tcp://" + cluster.processes().endpoint(broker)).getPort() + HTTP_PORT_OFFSET;
+            try (InputStream body = URI.create("http://127.0.0.1:" + port + "/metrics")
+                    .toURL()
+                    .openConnection(Proxy.NO_PROXY)
+                    .getInputStream()) {
                 body.transferTo(OutputStream.nullOutputStream());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

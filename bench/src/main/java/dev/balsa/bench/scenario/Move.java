@@ -16,9 +16,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Raising a topic's replication factor from 1 to 2 copies exactly its size, and each broker sends and receives. */
-@Command(name = "move", description = {
-        "Produce latency before, during and after a throttled move of replicas.",
-        "The defaults take about six minutes and 13 GB of disk."})
+@Command(
+        name = "move",
+        description = {
+            "Produce latency before, during and after a throttled move of replicas.",
+            "The defaults take about six minutes and 13 GB of disk."
+        })
 public final class Move extends ClusterScenario {
     private static final String BACKLOG = "backlog";
     private static final String LIVE = "live";
@@ -51,13 +54,16 @@ public final class Move extends ClusterScenario {
                 Histogram quiet = load.latenciesDuring(() -> trial.pause(quietSeconds));
                 trial.add("Before", quiet);
                 long startNanos = System.nanoTime();
-                Histogram during = load.latenciesDuring(() -> move(cluster.admin().membership()));
+                Histogram during =
+                        load.latenciesDuring(() -> move(cluster.admin().membership()));
                 double seconds = Await.secondsSince(startNanos);
                 trial.add("During the move", during);
                 Histogram after = load.latenciesDuring(() -> trial.pause(quietSeconds));
                 trial.add("After", after);
                 quiet.add(after);
-                trial.add("p99 during the move, relative to before and after", (double) during.getValueAtPercentile(99) / quiet.getValueAtPercentile(99));
+                trial.add(
+                        "p99 during the move, relative to before and after",
+                        (double) during.getValueAtPercentile(99) / quiet.getValueAtPercentile(99));
                 trial.add("Duration, s", seconds);
                 trial.add("Rate per broker, MiB/s", records / seconds * RECORD_BYTES / Cluster.BROKERS / (1 << 20));
                 trial.add("Failed records", (double) load.failures());
@@ -67,6 +73,10 @@ public final class Move extends ClusterScenario {
 
     private void move(MembershipAdmin membership) {
         membership.changeReplicationFactor(BACKLOG, 2, MoveOptions.throttled(throttleMib << 20));
-        Await.poll("the end of the move", Duration.ofDays(1), Duration.ofSeconds(1), () -> membership.describe(false).isSettled());
+        Await.poll(
+                "the end of the move",
+                Duration.ofDays(1),
+                Duration.ofSeconds(1),
+                () -> membership.describe(false).isSettled());
     }
 }

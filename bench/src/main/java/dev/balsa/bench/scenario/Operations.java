@@ -28,9 +28,12 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 
 /** Leader balancing is off, since an automatic transfer would count as a gap caused by the next fault. */
-@Command(name = "operations", description = {
-        "Startup, idle memory, leadership transfer, shutdown, controller failure, slow and full disks, cluster restart.",
-        "A trial takes about three minutes."})
+@Command(
+        name = "operations",
+        description = {
+            "Startup, idle memory, leadership transfer, shutdown, controller failure, slow and full disks, cluster restart.",
+            "A trial takes about three minutes."
+        })
 public final class Operations extends ClusterScenario {
     private static final String TOPIC = "operations";
     private static final int PARTITIONS = 6;
@@ -129,7 +132,9 @@ public final class Operations extends ClusterScenario {
         process.destroy();
         process.onExit().join();
         trial.pause(OBSERVED_SECONDS);
-        trial.add("Write outage during a graceful shutdown, ms", load.longestGapMs(partition -> leaders.get(partition) == victim));
+        trial.add(
+                "Write outage during a graceful shutdown, ms",
+                load.longestGapMs(partition -> leaders.get(partition) == victim));
         trial.add("Records that failed meanwhile", (double) (load.failures() - failuresBefore));
         cluster.start();
     }
@@ -145,7 +150,8 @@ public final class Operations extends ClusterScenario {
         double longestSeconds = 0;
         for (int change = 1; System.nanoTime() - endNanos < 0; change++) {
             try {
-                cluster.admin().alterTopic(TOPIC, Map.of("retention.ms", Integer.toString(RETENTION_MS + change)), Set.of());
+                cluster.admin()
+                        .alterTopic(TOPIC, Map.of("retention.ms", Integer.toString(RETENTION_MS + change)), Set.of());
                 longestSeconds = Math.max(longestSeconds, Await.secondsSince(lastNanos));
                 lastNanos = System.nanoTime();
             } catch (BalsaException e) {
@@ -154,7 +160,9 @@ public final class Operations extends ClusterScenario {
             }
             Await.pause(Duration.ofMillis(20));
         }
-        trial.add("Controller killed, until metadata is writable, s", Math.max(longestSeconds, Await.secondsSince(lastNanos)));
+        trial.add(
+                "Controller killed, until metadata is writable, s",
+                Math.max(longestSeconds, Await.secondsSince(lastNanos)));
     }
 
     private static void slowDisk(Trial trial, BalsaCluster cluster, ProbeLoad load, FaultApi faults) throws Exception {
@@ -174,7 +182,9 @@ public final class Operations extends ClusterScenario {
         for (int broker : faults.brokers()) {
             var _ = faults.inject(broker, BrokerFaults.fillDisk(), Await.TIMEOUT.toMillis());
         }
-        Await.until("a second without acknowledgements", () -> load.acknowledgedAfter(System.nanoTime() - TimeUnit.SECONDS.toNanos(1)) == 0);
+        Await.until(
+                "a second without acknowledgements",
+                () -> load.acknowledgedAfter(System.nanoTime() - TimeUnit.SECONDS.toNanos(1)) == 0);
         long healedNanos = System.nanoTime();
         for (int broker : faults.brokers()) {
             var _ = faults.heal(broker, List.of());

@@ -17,9 +17,12 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /** One of three brokers is killed once it has caught up, and restarted once the others lead all partitions. */
-@Command(name = "restart", description = {
-        "Recovery of a killed broker with 1,000 partitions and 256 MiB of journal to replay.",
-        "A trial takes about a minute."})
+@Command(
+        name = "restart",
+        description = {
+            "Recovery of a killed broker with 1,000 partitions and 256 MiB of journal to replay.",
+            "A trial takes about a minute."
+        })
 public final class Restart extends ClusterScenario {
     private static final String TOPIC = "restart";
     private static final int VICTIM = 3;
@@ -47,14 +50,18 @@ public final class Restart extends ClusterScenario {
             cluster.awaitRecovery(VICTIM, TOPIC);
             cluster.kill(VICTIM);
             trial.add("Journal, MiB", journalMib(data));
-            Await.untilRemote("new leaders", () -> partitions == cluster.replicasWithout(VICTIM, TOPIC).stream()
-                    .filter(replica -> replica.getRole().equals("LEADER"))
-                    .map(replica -> replica.getTarget().getPartition())
-                    .distinct()
-                    .count());
+            Await.untilRemote(
+                    "new leaders",
+                    () -> partitions
+                            == cluster.replicasWithout(VICTIM, TOPIC).stream()
+                                    .filter(replica -> replica.getRole().equals("LEADER"))
+                                    .map(replica -> replica.getTarget().getPartition())
+                                    .distinct()
+                                    .count());
             Map<Integer, Long> committed = cluster.committedWithout(VICTIM, TOPIC);
             // The others still write segments and compile. With 1,000 idle groups, each uses 10 to 17 % of a core.
-            List<Long> others = List.of(cluster.process(1).pid(), cluster.process(2).pid());
+            List<Long> others =
+                    List.of(cluster.process(1).pid(), cluster.process(2).pid());
             Await.until("quiet brokers", () -> Machine.cpuPercent(others, () -> trial.pause(5)) < 25);
 
             long startNanos = System.nanoTime();
@@ -65,7 +72,9 @@ public final class Restart extends ClusterScenario {
                 trial.add("Until the first metadata response, s", Await.secondsSince(startNanos));
                 victim.awaitInSync(TOPIC, committed);
                 trial.add("Until all replicas are in sync, s", Await.secondsSince(startNanos));
-                trial.add("CPU time until then, s", Machine.cpuSeconds(List.of(cluster.process(VICTIM).pid())));
+                trial.add(
+                        "CPU time until then, s",
+                        Machine.cpuSeconds(List.of(cluster.process(VICTIM).pid())));
             }
         }
     }
@@ -74,14 +83,20 @@ public final class Restart extends ClusterScenario {
     private static void awaitJournalFiles(Path data) {
         Await.untilRemote("journal files", () -> {
             try (Stream<Path> files = Files.list(data.resolve("journal"))) {
-                return files.filter(file -> file.toString().endsWith(".journal")).count() == JOURNAL_FILES;
+                return files.filter(file -> file.toString().endsWith(".journal"))
+                                .count()
+                        == JOURNAL_FILES;
             }
         });
     }
 
     private static double journalMib(Path data) throws IOException {
         try (StoreInspection store = StoreInspection.open(new ReadOnlyFileIo(), data)) {
-            return store.journal().files().stream().mapToDouble(file -> file.intact()).sum() * BLOCK_BYTES / (1 << 20);
+            return store.journal().files().stream()
+                            .mapToDouble(file -> file.intact())
+                            .sum()
+                    * BLOCK_BYTES
+                    / (1 << 20);
         }
     }
 }

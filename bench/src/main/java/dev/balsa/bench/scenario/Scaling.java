@@ -12,9 +12,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** Runs in the cluster simulator, so the counts do not depend on the machine or its load. */
-@Command(name = "scaling", description = {
-        "The idle traffic and failover time of simulated clusters with 300 partitions per broker.",
-        "100 brokers take about 15 minutes of CPU time and 12 GiB of memory."})
+@Command(
+        name = "scaling",
+        description = {
+            "The idle traffic and failover time of simulated clusters with 300 partitions per broker.",
+            "100 brokers take about 15 minutes of CPU time and 12 GiB of memory."
+        })
 public final class Scaling extends Scenario {
     private static final long SEED = 1;
     private static final int PARTITIONS_PER_BROKER = 300;
@@ -45,7 +48,8 @@ public final class Scaling extends Scenario {
         }
         Map<String, Traffic> idle = cluster.idleTraffic();
         add(trial, "With idle partitions", total(idle));
-        idle.forEach((method, traffic) -> add(trial, "of which " + method.substring(method.lastIndexOf('.') + 1), traffic));
+        idle.forEach(
+                (method, traffic) -> add(trial, "of which " + method.substring(method.lastIndexOf('.') + 1), traffic));
         trial.add("Until all partitions have a leader after a kill, simulated ms", (double) cluster.failOver());
     }
 

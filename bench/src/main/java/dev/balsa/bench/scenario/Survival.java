@@ -21,9 +21,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Fails if a record is missing, changed or duplicated. */
-@Command(name = "survival", description = {
-        "Many partitions with a record each: memory, and reading them after killing one broker and after killing all.",
-        "Brokers get a 1 GiB heap and 20,000 file descriptors."})
+@Command(
+        name = "survival",
+        description = {
+            "Many partitions with a record each: memory, and reading them after killing one broker and after killing all.",
+            "Brokers get a 1 GiB heap and 20,000 file descriptors."
+        })
 public final class Survival extends ClusterScenario {
     @Option(names = "--partitions", paramLabel = "N")
     private int partitions = 50_000;
@@ -85,7 +88,8 @@ public final class Survival extends ClusterScenario {
             Await.until("a record from every partition of " + topic, () -> {
                 for (var record : consumer.poll(Duration.ofMillis(100))) {
                     if (record.offset() != 0 || !Arrays.equals(record.value(), value(topic, record.partition()))) {
-                        throw new IllegalStateException(topic + "-" + record.partition() + " has a wrong record at offset " + record.offset());
+                        throw new IllegalStateException(
+                                topic + "-" + record.partition() + " has a wrong record at offset " + record.offset());
                     }
                     found.set(record.partition());
                 }

@@ -45,7 +45,8 @@ public final class Syncs extends ClusterScenario {
 
     private static double syncs(BalsaCluster cluster) {
         return IntStream.rangeClosed(1, Cluster.BROKERS)
-                .mapToObj(broker -> cluster.admin().listDataDirectories(cluster.processes().endpoint(broker)))
+                .mapToObj(broker ->
+                        cluster.admin().listDataDirectories(cluster.processes().endpoint(broker)))
                 .flatMap(List::stream)
                 .mapToDouble(DataDirectoryDescription::syncs)
                 .sum();

@@ -13,7 +13,11 @@ record Topics(List<String> names, int partitionsEach) {
     /** Splits the partitions into at least two topics, rounding down. */
     static Topics of(int partitions) {
         int each = Math.clamp(partitions / 2, 1, MAX_PARTITIONS_EACH);
-        return new Topics(IntStream.range(0, Math.max(2, partitions / each)).mapToObj(i -> "t" + i).toList(), each);
+        return new Topics(
+                IntStream.range(0, Math.max(2, partitions / each))
+                        .mapToObj(i -> "t" + i)
+                        .toList(),
+                each);
     }
 
     int partitions() {

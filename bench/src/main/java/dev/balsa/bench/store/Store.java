@@ -59,13 +59,16 @@ public final class Store extends Scenario {
 
     @Override
     protected void run(Runner runner) throws IOException {
-        List<String> jvmOptions = List.of("@" + System.getProperty("balsa.distribution") + "/conf/server.options", "-XX:+UseTransparentHugePages");
+        List<String> jvmOptions = List.of(
+                "@" + System.getProperty("balsa.distribution") + "/conf/server.options",
+                "-XX:+UseTransparentHugePages");
         for (Part part : parts) {
             runner.alternate(part.name().toLowerCase(Locale.ROOT), List.of("balsa"), trial -> {
                 if (isForked) {
                     measure(trial, part);
                 } else {
-                    trial.fork(jvmOptions, List.of("store", "--forked", part.name())).forEach(sample -> trial.add(sample.metric(), sample.value()));
+                    trial.fork(jvmOptions, List.of("store", "--forked", part.name()))
+                            .forEach(sample -> trial.add(sample.metric(), sample.value()));
                 }
             });
         }
@@ -88,7 +91,8 @@ public final class Store extends Scenario {
     }
 
     /** Replaces the previous store in the directory. */
-    private static StoreLoad warm(Trial trial, String directory, int journalFileMib, int groups, int bytes) throws Exception {
+    private static StoreLoad warm(Trial trial, String directory, int journalFileMib, int groups, int bytes)
+            throws Exception {
         Path path = trial.directory().resolve(directory);
         Runner.delete(path);
         LogStoreSettings settings = settings(journalFileMib);
@@ -187,10 +191,12 @@ public final class Store extends Scenario {
             }
             double cpuBefore = Machine.ownCpuSeconds();
             long startNanos = System.nanoTime();
-            try (JournaledLogStore store = JournaledLogStore.open(new NioFileIo(), directory, settings(JOURNAL_FILE_MIB))) {
+            try (JournaledLogStore store =
+                    JournaledLogStore.open(new NioFileIo(), directory, settings(JOURNAL_FILE_MIB))) {
                 trial.add(groups + " groups, s", Await.secondsSince(startNanos));
                 trial.add(groups + " groups, CPU s", Machine.ownCpuSeconds() - cpuBefore);
-                trial.add(groups + " groups, frames", (double) store.recoveryReport().frames());
+                trial.add(groups + " groups, frames", (double)
+                        store.recoveryReport().frames());
             }
         }
     }

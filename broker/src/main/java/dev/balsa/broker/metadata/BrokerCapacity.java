@@ -10,7 +10,7 @@ package dev.balsa.broker.metadata;
 public record BrokerCapacity(int maxReplicas, int maxPartitions) {
     public static final BrokerCapacity UNLIMITED = new BrokerCapacity(Integer.MAX_VALUE, Integer.MAX_VALUE);
 
-    /** The heap budget of an idle replica. {@code bench/density --survival} reports the actual size. */
+    /** The heap budget of an idle replica. {@code bench/run survival} reports the actual size. */
     public static final int HEAP_BYTES_PER_REPLICA = 10 << 10;
 
     /** Heap per partition in the metadata image, its copies during a change and the leadership table. */
