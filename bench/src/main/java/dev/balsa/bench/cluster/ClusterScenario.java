@@ -18,8 +18,8 @@ public abstract class ClusterScenario extends Scenario {
 
     @Parameters(
             paramLabel = "SUBJECT",
-            description =
-                    "balsa (this checkout), the directory of an unpacked distribution, or kafka if the scenario supports it. Ratios refer to the first.")
+            description = "balsa (this checkout), the directory of an unpacked distribution, or kafka if the"
+                    + " scenario supports it. Ratios refer to the first.")
     private List<String> subjects = List.of(BALSA);
 
     protected ClusterScenario(int defaultRounds) {

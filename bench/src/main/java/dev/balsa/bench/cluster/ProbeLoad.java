@@ -57,7 +57,7 @@ public final class ProbeLoad implements AutoCloseable {
         return load;
     }
 
-    /** Starts a closed-loop load: each partition has one record in flight, and pauses for {@link #INTERVAL} after it. */
+    /** Starts a closed-loop load: a partition has one record in flight, and pauses for {@link #INTERVAL} after it. */
     public static ProbeLoad sequential(Client.Producer producer, String topic, int partitions) {
         ProbeLoad load = new ProbeLoad(producer, topic, partitions);
         IntStream.range(0, partitions)

@@ -89,8 +89,8 @@ public final class Comparison extends Scenario {
     @Option(
             names = "--profile",
             paramLabel = "NAME",
-            description =
-                    "brief: six minutes of 1 KiB records against tuned Kafka; quick; full: longer, and also 10 and 1,000 partitions.")
+            description = "brief: six minutes of 1 KiB records against tuned Kafka; quick; full: longer, and"
+                    + " also 10 and 1,000 partitions.")
     private Profile profile = Profile.QUICK;
 
     @Option(names = "--only", split = ",", paramLabel = "WORKLOAD", description = "Any of ${COMPLETION-CANDIDATES}.")

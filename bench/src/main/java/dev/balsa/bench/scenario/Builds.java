@@ -20,7 +20,9 @@ import picocli.CommandLine.Option;
         name = "builds",
         description = {
             "Throughput, CPU time and failover of Balsa distributions side by side.",
-            "A trial is a new cluster that takes 1 KiB records at full speed, serves them to a consumer, and loses a leader to kill -9 under a light load. It takes 30 to 80 s. BALSA_JAVA_OPTS applies to all subjects."
+            "A trial is a new cluster that takes 1 KiB records at full speed, serves them to a consumer,"
+                    + " and loses a leader to kill -9 under a light load. It takes 30 to 80 s. BALSA_JAVA_OPTS"
+                    + " applies to all subjects."
         })
 public final class Builds extends ClusterScenario {
     private static final String TOPIC = "load";

@@ -36,7 +36,8 @@ import picocli.CommandLine.Option;
         name = "compaction",
         description = {
             "The time to compact one partition on one broker, and produce latency meanwhile. Supports kafka.",
-            "Writes distinct keys and a quarter as many updates, then sets cleanup.policy=compact. Needs about 4 GB of disk."
+            "Writes distinct keys and a quarter as many updates, then sets cleanup.policy=compact. Needs"
+                    + " about 4 GB of disk."
         })
 public final class Compaction extends ClusterScenario {
     private static final TopicPartition KEYS = new TopicPartition("keys", 0);

@@ -24,7 +24,9 @@ import picocli.CommandLine.Option;
         name = "leader-kills",
         description = {
             "The write outage when a leader is killed or frozen. Supports kafka.",
-            "One client writes synchronously to each of 12 partitions. Every fourth victim is the active controller, and every ten kills add one freeze and one period without a fault. A kill takes about 6 s for Balsa and 30 s for Kafka."
+            "One client writes synchronously to each of 12 partitions. Every fourth victim is the active"
+                    + " controller, and every ten kills add one freeze and one period without a fault. A kill takes"
+                    + " about 6 s for Balsa and 30 s for Kafka."
         })
 public final class LeaderKills extends ClusterScenario {
     private static final String TOPIC = "kills";

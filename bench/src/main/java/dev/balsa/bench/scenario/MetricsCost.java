@@ -26,7 +26,8 @@ import picocli.CommandLine.Option;
         name = "metrics",
         description = {
             "The brokers' CPU time per GB with and without metrics.",
-            "A trial is a new cluster that takes records at full speed and serves them to a consumer, after a warm-up of the same size."
+            "A trial is a new cluster that takes records at full speed and serves them to a consumer,"
+                    + " after a warm-up of the same size."
         })
 public final class MetricsCost extends Scenario {
     private static final String WITHOUT = "Without metrics";

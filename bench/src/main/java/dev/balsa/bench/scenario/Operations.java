@@ -31,7 +31,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "operations",
         description = {
-            "Startup, idle memory, leadership transfer, shutdown, controller failure, slow and full disks, cluster restart.",
+            "Startup, idle memory, leadership transfer, shutdown, controller failure, slow and full"
+                    + " disks, cluster restart.",
             "A trial takes about three minutes."
         })
 public final class Operations extends ClusterScenario {

@@ -24,7 +24,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "survival",
         description = {
-            "Many partitions with a record each: memory, and reading them after killing one broker and after killing all.",
+            "Many partitions with a record each: memory, and reading them after killing one broker and"
+                    + " after killing all.",
             "Brokers get a 1 GiB heap and 20,000 file descriptors."
         })
 public final class Survival extends ClusterScenario {
