@@ -1,9 +1,8 @@
 package dev.balsa.bench.store;
 
-import dev.balsa.log.DataDirectory;
 import dev.balsa.bench.runner.Await;
 import dev.balsa.bench.runner.Trial;
-import dev.balsa.log.JournaledLogStore;
+import dev.balsa.log.DataDirectory;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.EntryFrame;
