@@ -16,24 +16,6 @@ final class ResultsPage {
     private static final int ROW_HEIGHT = 30;
     private static final int TOP = 46;
 
-    /** The white background keeps the chart readable on dark pages. */
-    private static final String CHART = """
-            <svg xmlns="http://www.w3.org/2000/svg" width="%1$d" height="%2$d" viewBox="0 0 %1$d %2$d" role="img" \
-            font-family="sans-serif" font-size="14">
-            <title>%3$s</title>
-            <rect width="100%%" height="100%%" fill="#ffffff"/>
-            <text x="12" y="26" font-size="16" fill="#1f2933">%3$s</text>
-            %4$s</svg>
-            """;
-
-    private static final String BAR = """
-            <g transform="translate(%1$d %2$d)" fill="#1f2933">
-            <text x="-10" y="15" text-anchor="end">%3$s</text>
-            <rect width="%4$d" height="20" fill="%5$s"/>
-            <text x="%4$d" dx="8" y="15">%6$s</text>
-            </g>
-            """;
-
     private ResultsPage() {}
 
     /** Results with slowed fsyncs have a section of their own, and no charts. */
@@ -68,7 +50,7 @@ final class ResultsPage {
         Files.writeString(page, text.substring(0, from) + begin + "\n\n" + content + text.substring(to));
     }
 
-    /** The labels are constants without XML markup. */
+    /** The labels are constants without XML markup. The white background keeps them readable on dark pages. */
     private static String chart(String title, Map<String, Double> values) {
         double largest = Collections.max(values.values());
         StringBuilder bars = new StringBuilder();
@@ -77,9 +59,22 @@ final class ResultsPage {
             long length = Math.max(1, Math.round((WIDTH - LABEL_WIDTH - VALUE_WIDTH) * bar.getValue() / largest));
             String color = bar.getKey().equals(Contender.BALSA.label) ? "#0b7285" : "#adb5bd";
             bars.append(String.format(
-                    Locale.ROOT, BAR, LABEL_WIDTH, y, bar.getKey(), length, color, Report.format(bar.getValue())));
+                    Locale.ROOT, """
+            <g transform="translate(%1$d %2$d)" fill="#1f2933">
+            <text x="-10" y="15" text-anchor="end">%3$s</text>
+            <rect width="%4$d" height="20" fill="%5$s"/>
+            <text x="%4$d" dx="8" y="15">%6$s</text>
+            </g>
+            """, LABEL_WIDTH, y, bar.getKey(), length, color, Report.format(bar.getValue())));
             y += ROW_HEIGHT;
         }
-        return String.format(Locale.ROOT, CHART, WIDTH, y + 14, title, bars);
+        return String.format(Locale.ROOT, """
+            <svg xmlns="http://www.w3.org/2000/svg" width="%1$d" height="%2$d" viewBox="0 0 %1$d %2$d" role="img" \
+            font-family="sans-serif" font-size="14">
+            <title>%3$s</title>
+            <rect width="100%%" height="100%%" fill="#ffffff"/>
+            <text x="12" y="26" font-size="16" fill="#1f2933">%3$s</text>
+            %4$s</svg>
+            """, WIDTH, y + 14, title, bars);
     }
 }
