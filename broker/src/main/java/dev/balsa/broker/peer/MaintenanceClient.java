@@ -186,12 +186,6 @@ public final class MaintenanceClient implements RecoveryPeers {
     }
 
     private static FailureException failure(int brokerId, Throwable thrown) {
-        Failure failure = isUnimplemented(thrown)
-                ? Failure.of(
-                        ErrorReason.NO_LEADER,
-                        "broker " + brokerId
-                                + " is still starting or runs an older version of Balsa; wait for it or upgrade it")
-                : GrpcErrors.ofForwarded(thrown, brokerId);
-        return failure.toException();
+        return GrpcErrors.ofForwarded(thrown, brokerId).toException();
     }
 }
