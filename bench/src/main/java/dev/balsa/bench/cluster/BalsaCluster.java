@@ -3,10 +3,9 @@ package dev.balsa.bench.cluster;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.balsa.bench.runner.Await;
+import dev.balsa.chaos.cluster.ClusterHealth;
 import dev.balsa.chaos.cluster.ProcessCluster;
-import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
-import dev.balsa.client.admin.ClusterDescription;
 import dev.balsa.client.admin.NewTopic;
 import dev.balsa.client.admin.PartitionDescription;
 import dev.balsa.proto.v1.ReplicaStatus;
@@ -149,7 +148,7 @@ public final class BalsaCluster implements LogCluster {
 
     /** Queries the broker itself, since the controller considers it alive until its session expires. */
     @Override
-    public void awaitRecovery(int broker, String topic) {
+    public void awaitRecovery(int broker, String topic) throws IOException {
         Map<Integer, Long> committed = committedWithout(broker, topic);
         try (BrokerProbe probe = new BrokerProbe(processes.endpoint(broker))) {
             probe.awaitInSync(topic, committed);
@@ -177,15 +176,8 @@ public final class BalsaCluster implements LogCluster {
         return replicas;
     }
 
-    public void awaitHealthy() {
-        Await.untilRemote("a healthy cluster", () -> {
-            try {
-                ClusterDescription cluster = admin().describeCluster();
-                return cluster.brokers().size() == processes.brokers() && cluster.isHealthy();
-            } catch (BalsaException stillStarting) {
-                return false;
-            }
-        });
+    public void awaitHealthy() throws IOException {
+        ClusterHealth.await(admin(), Await.TIMEOUT, ClusterHealth.isComplete(processes.brokers()), () -> {});
     }
 
     @Override

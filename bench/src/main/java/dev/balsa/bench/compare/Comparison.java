@@ -152,6 +152,9 @@ public final class Comparison extends Scenario {
                 }
                 Probes.take(trial);
             }
+            if (runner.report().hasFailures()) {
+                throw new IOException("a trial has failed, so the brokers' logs are kept");
+            }
         });
         if (docs != null && !runner.report().hasFailures()) {
             ResultsPage.rewrite(docs, profile.name().toLowerCase(Locale.ROOT), runner.report());

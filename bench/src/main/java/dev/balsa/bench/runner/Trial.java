@@ -1,5 +1,6 @@
 package dev.balsa.bench.runner;
 
+import dev.balsa.chaos.cluster.ExitHook;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -100,15 +101,10 @@ public final class Trial {
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
-        Thread killer = Thread.ofPlatform().unstarted(process::destroyForcibly);
-        Runtime.getRuntime().addShutdownHook(killer);
-        try {
+        try (ExitHook _ = new ExitHook("bench-fork", process::destroyForcibly)) {
             if (!process.waitFor(FORK_TIMEOUT) || process.exitValue() != 0) {
                 throw new IOException(arguments.getFirst() + " failed or timed out; see " + log);
             }
-        } finally {
-            process.destroyForcibly();
-            Runtime.getRuntime().removeShutdownHook(killer);
         }
         return Report.read(json);
     }

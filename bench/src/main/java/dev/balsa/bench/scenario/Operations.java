@@ -106,7 +106,7 @@ public final class Operations extends ClusterScenario {
         return ProbeLoad.paced(cluster.producer(), TOPIC, PARTITIONS, ProbeLoad.INTERVAL);
     }
 
-    private static void settle(Trial trial, BalsaCluster cluster, ProbeLoad load) {
+    private static void settle(Trial trial, BalsaCluster cluster, ProbeLoad load) throws IOException {
         cluster.awaitHealthy();
         trial.pause(3);
         load.awaitAcknowledgedAfter(System.nanoTime());
@@ -114,7 +114,7 @@ public final class Operations extends ClusterScenario {
     }
 
     /** Transfers each partition once, without notifying the producer. */
-    private static void transferLeaders(Trial trial, BalsaCluster cluster, ProbeLoad load) {
+    private static void transferLeaders(Trial trial, BalsaCluster cluster, ProbeLoad load) throws IOException {
         settle(trial, cluster, load);
         for (int partition = 0; partition < PARTITIONS; partition++) {
             load.resetGaps();
