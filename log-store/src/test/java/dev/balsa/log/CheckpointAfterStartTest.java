@@ -4,14 +4,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.journal.Journal;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a restarted store defers its first checkpoint. */
 class CheckpointAfterStartTest {
     private static final int ENTRY_BYTES = 8 << 10;
-    private static final LogStoreSettings LARGE = new LogStoreSettings(
-            StoreFixture.JOURNAL_FILE_BYTES, 16, new SegmentSettings(4 << 20, 4 << 10), 16L << 20, 4 << 20, 0);
+    private static final LogStoreSettings LARGE = Copy.of(LogStoreSettings.DEFAULT)
+            .with(LogStoreSettings::journalFileBytes, StoreFixture.JOURNAL_FILE_BYTES)
+            .with(LogStoreSettings::journalFiles, 16)
+            .with(LogStoreSettings::segments, new SegmentSettings(4 << 20, 4 << 10))
+            .with(LogStoreSettings::queueBytes, 16L << 20)
+            .with(LogStoreSettings::memoryBytes, 4 << 20)
+            .with(LogStoreSettings::reserveBytes, 0)
+            .build();
 
     @Test
     void firstCheckpointWaitsForAnotherFullFile() throws IOException {

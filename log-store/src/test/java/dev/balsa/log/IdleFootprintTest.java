@@ -12,6 +12,7 @@ import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.ForwardingFileIo;
 import dev.balsa.log.replica.ReplicaLog;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -92,8 +93,20 @@ class IdleFootprintTest {
         CrashFs disk = new CrashFs(1);
 
         AtomicLong mostOpen = new AtomicLong();
-        LogStoreSettings settings = new LogStoreSettings(
-                4 << 20, 3, new SegmentSettings(16 << 10, 512, 8, 0, 1 << 20), 4 << 20, 4 << 20, 0);
+        LogStoreSettings settings = Copy.of(LogStoreSettings.DEFAULT)
+                .with(LogStoreSettings::journalFileBytes, 4 << 20)
+                .with(LogStoreSettings::journalFiles, 3)
+                .with(LogStoreSettings::segments, Copy.of(SegmentSettings.DEFAULT)
+                        .with(SegmentSettings::segmentBytes, 16 << 10)
+                        .with(SegmentSettings::indexIntervalBytes, 512)
+                        .with(SegmentSettings::maxOpenFiles, 8)
+                        .with(SegmentSettings::indexCacheBytes, 0)
+                        .with(SegmentSettings::indexFlushBytes, 1 << 20)
+                        .build())
+                .with(LogStoreSettings::queueBytes, 4 << 20)
+                .with(LogStoreSettings::memoryBytes, 4 << 20)
+                .with(LogStoreSettings::reserveBytes, 0)
+                .build();
         StoreFixture fixture = new StoreFixture(settings, disk, io -> new ForwardingFileIo(io) {
             @Override
             protected FileHandle wrap(Path path, FileHandle handle) {
@@ -205,7 +218,14 @@ class IdleFootprintTest {
     }
 
     private static LogStoreSettings growing() {
-        return new LogStoreSettings(256 << 10, 8, new SegmentSettings(1 << 20, 512), 4 << 20, 1 << 20, 0)
+        return Copy.of(LogStoreSettings.DEFAULT)
+                .with(LogStoreSettings::journalFileBytes, 256 << 10)
+                .with(LogStoreSettings::journalFiles, 8)
+                .with(LogStoreSettings::segments, new SegmentSettings(1 << 20, 512))
+                .with(LogStoreSettings::queueBytes, 4 << 20)
+                .with(LogStoreSettings::memoryBytes, 1 << 20)
+                .with(LogStoreSettings::reserveBytes, 0)
+                .build()
                 .withPreallocatedJournal(false);
     }
 

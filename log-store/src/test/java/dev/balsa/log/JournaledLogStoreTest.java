@@ -25,6 +25,7 @@ import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.LogWriter;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,8 +41,13 @@ import org.junit.jupiter.api.Test;
 class JournaledLogStoreTest {
     private static final Path DIRECTORY = Path.of("/data");
     private static final ReplicaId SELF = new ReplicaId(1, new UUID(3, 4));
-    private static final LogStoreSettings SMALL =
-            new LogStoreSettings(64 << 10, 4, new SegmentSettings(64 << 10, 512), 4L << 20, 64 << 10, 0);
+    private static final LogStoreSettings SMALL = Copy.of(LogStoreSettings.DEFAULT)
+            .with(LogStoreSettings::journalFileBytes, 64 << 10)
+            .with(LogStoreSettings::segments, new SegmentSettings(64 << 10, 512))
+            .with(LogStoreSettings::queueBytes, 4L << 20)
+            .with(LogStoreSettings::memoryBytes, 64 << 10)
+            .with(LogStoreSettings::reserveBytes, 0)
+            .build();
 
     private final SplittableRandom random = new SplittableRandom(1);
     private final RecordingListener listener = new RecordingListener();
@@ -198,7 +204,12 @@ class JournaledLogStoreTest {
 
     @Test
     void splitsLargeWritesButNotEntries() throws IOException {
-        LogStoreSettings large = new LogStoreSettings(16 << 20, 4, SegmentSettings.DEFAULT, 64L << 20, 64L << 20, 0);
+        LogStoreSettings large = Copy.of(LogStoreSettings.DEFAULT)
+                .with(LogStoreSettings::journalFileBytes, 16 << 20)
+                .with(LogStoreSettings::queueBytes, 64L << 20)
+                .with(LogStoreSettings::memoryBytes, 64L << 20)
+                .with(LogStoreSettings::reserveBytes, 0)
+                .build();
         JournaledLogStore store = open(large);
         PartitionLog log = create(store, descriptor(1, "t", 0));
         LogWriter writer = store.openWriter(listener);
@@ -328,7 +339,13 @@ class JournaledLogStoreTest {
     @Test
     void checkpointPacesFsyncsUnlessBehindSchedule() throws IOException {
         JournaledLogStore store =
-                open(new LogStoreSettings(1 << 20, 4, new SegmentSettings(1 << 20, 512), 16L << 20, 16L << 20, 0));
+                open(Copy.of(LogStoreSettings.DEFAULT)
+                        .with(LogStoreSettings::journalFileBytes, 1 << 20)
+                        .with(LogStoreSettings::segments, new SegmentSettings(1 << 20, 512))
+                        .with(LogStoreSettings::queueBytes, 16L << 20)
+                        .with(LogStoreSettings::memoryBytes, 16L << 20)
+                        .with(LogStoreSettings::reserveBytes, 0)
+                        .build());
         LogWriter writer = store.openWriter(listener);
         List<PartitionLog> logs = new ArrayList<>();
         for (int i = 0; i < 60; i++) {

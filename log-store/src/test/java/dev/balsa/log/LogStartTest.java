@@ -13,6 +13,7 @@ import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
@@ -146,8 +147,13 @@ class LogStartTest {
 
     @Test
     void replicasRollAtTheSameEntriesAfterAChangeOfSize() throws IOException {
-        StoreFixture other = new StoreFixture(new LogStoreSettings(
-                StoreFixture.JOURNAL_FILE_BYTES, 4, new SegmentSettings(30_000, 2_000), 4L << 20, 64 << 10, 0));
+        StoreFixture other = new StoreFixture(Copy.of(LogStoreSettings.DEFAULT)
+                .with(LogStoreSettings::journalFileBytes, StoreFixture.JOURNAL_FILE_BYTES)
+                .with(LogStoreSettings::segments, new SegmentSettings(30_000, 2_000))
+                .with(LogStoreSettings::queueBytes, 4L << 20)
+                .with(LogStoreSettings::memoryBytes, 64 << 10)
+                .with(LogStoreSettings::reserveBytes, 0)
+                .build());
         PartitionLog copy = other.create(1);
         control(EntryKind.ROLL, ControlPayload.roll(9_000));
         records(10, 3_000);

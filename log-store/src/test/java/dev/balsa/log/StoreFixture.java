@@ -13,6 +13,7 @@ import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.LogWriter;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -57,8 +58,13 @@ public final class StoreFixture {
     }
 
     static LogStoreSettings settings(long reserveBytes) {
-        return new LogStoreSettings(
-                JOURNAL_FILE_BYTES, 4, new SegmentSettings(16 << 10, 512), 4L << 20, 64 << 10, reserveBytes);
+        return Copy.of(LogStoreSettings.DEFAULT)
+                .with(LogStoreSettings::journalFileBytes, JOURNAL_FILE_BYTES)
+                .with(LogStoreSettings::segments, new SegmentSettings(16 << 10, 512))
+                .with(LogStoreSettings::queueBytes, 4L << 20)
+                .with(LogStoreSettings::memoryBytes, 64 << 10)
+                .with(LogStoreSettings::reserveBytes, reserveBytes)
+                .build();
     }
 
     public void open() throws IOException {

@@ -15,6 +15,7 @@ import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;
 import dev.balsa.raft.runtime.LogWriter;
 import dev.balsa.raft.runtime.WriterListener;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -35,8 +36,13 @@ final class StoreHistory implements WriterListener {
     private static final ReplicaId SELF = new ReplicaId(1, new UUID(3, 4));
 
     /** Small enough that files are recycled all the time. */
-    private static final LogStoreSettings SETTINGS =
-            new LogStoreSettings(16 << 12, 4, new SegmentSettings(8_000, 512), 64L << 20, 32 << 10, 0);
+    private static final LogStoreSettings SETTINGS = Copy.of(LogStoreSettings.DEFAULT)
+            .with(LogStoreSettings::journalFileBytes, 16 << 12)
+            .with(LogStoreSettings::segments, new SegmentSettings(8_000, 512))
+            .with(LogStoreSettings::queueBytes, 64L << 20)
+            .with(LogStoreSettings::memoryBytes, 32 << 10)
+            .with(LogStoreSettings::reserveBytes, 0)
+            .build();
 
     /** Event counts across histories. */
     static final class Totals {

@@ -28,6 +28,12 @@ public record ControllerSettings(
     /** More copies than this only make writes slower. */
     public static final int MAX_REPLICATION_FACTOR = 7;
 
-    public static final ControllerSettings DEFAULT =
-            new ControllerSettings(1, 0, 2_000, 20_000, 1_000, true, Optional.empty());
+    public static final ControllerSettings DEFAULT = new ControllerSettings(
+            /* defaultPartitions= */ 1,
+            /* defaultReplicationFactor= */ 0,
+            /* maxPartitionsPerTopic= */ 2_000,
+            /* maxPartitions= */ 20_000,
+            /* producerIdBlock= */ 1_000,
+            /* growsInternalTopics= */ true,
+            /* firstAdministrator= */ Optional.empty());
 }

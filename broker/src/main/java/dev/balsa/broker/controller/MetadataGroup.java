@@ -42,8 +42,12 @@ public final class MetadataGroup implements Controller {
     public static final String TOPIC = "__metadata";
 
     /** One command per entry, because a single command can create thousands of records. */
-    static final StateMachineRuntime.Options OPTIONS =
-            new StateMachineRuntime.Options("controller", 2_000, 1, 1_000, true);
+    static final StateMachineRuntime.Options OPTIONS = new StateMachineRuntime.Options(
+            "controller",
+            /* maxPendingRequests= */ 2_000,
+            /* maxCommandsPerEntry= */ 1,
+            /* maxEntriesInFlight= */ 1_000,
+            /* isEssential= */ true);
 
     private static final long ADVANCE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 

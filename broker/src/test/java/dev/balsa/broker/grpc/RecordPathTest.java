@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.produce.BatchValidator;
 import dev.balsa.broker.partition.produce.ProducePolicy;
@@ -275,7 +276,8 @@ class RecordPathTest {
             value = CompressionType.class,
             names = {"NONE", "LZ4"})
     void logAppendTimeReplacesTimestamps(CompressionType codec) throws Exception {
-        world.policy = new ProducePolicy(1 << 20, TimestampType.LOG_APPEND_TIME, 0);
+        world.policy = new ProducePolicy(
+                1 << 20, TimestampType.LOG_APPEND_TIME, 0, new CleanupPolicy(true, false));
         PartitionWriteResult result = append(encoded(batch(codec, 500, 5, 2 * NOW_MS)));
         var type = dev.balsa.proto.v1.TimestampType.TIMESTAMP_TYPE_LOG_APPEND_TIME;
         assertEquals(type, result.getAppended().getTimestampType());

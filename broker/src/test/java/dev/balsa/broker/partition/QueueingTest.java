@@ -14,6 +14,7 @@ import dev.balsa.broker.testing.Produced;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
+import dev.balsa.testing.Copy;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -23,8 +24,17 @@ class QueueingTest {
     private static final int KIB = 1 << 10;
 
     /** Limits: 8 KiB queued, 4 KiB uncommitted, 2 KiB per proposal. */
-    private static final PartitionSettings SMALL =
-            new PartitionSettings(4 * KIB, 8 * KIB, 4 * KIB, 2 * KIB, 10, 1_000_000, 5, 100, 10);
+    private static final PartitionSettings SMALL = Copy.of(PartitionSettings.DEFAULT)
+            .with(PartitionSettings::maxBatchBytes, 4 * KIB)
+            .with(PartitionSettings::maxQueuedBytes, 8 * KIB)
+            .with(PartitionSettings::maxUncommittedBytes, 4 * KIB)
+            .with(PartitionSettings::maxProposalBytes, 2 * KIB)
+            .with(PartitionSettings::maxProducers, 10)
+            .with(PartitionSettings::producerExpiryMs, 1_000_000)
+            .with(PartitionSettings::maxFetchWaiters, 5)
+            .with(PartitionSettings::saveEveryEntries, 100)
+            .with(PartitionSettings::saveEveryNanos, 10)
+            .build();
 
     private final ReplicaFixture fixture = new ReplicaFixture(SMALL);
 

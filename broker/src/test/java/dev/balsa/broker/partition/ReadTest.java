@@ -22,6 +22,7 @@ import dev.balsa.broker.testing.ResultCaptor;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
+import dev.balsa.testing.Copy;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,8 +32,14 @@ import org.junit.jupiter.api.Test;
 
 /** Reads return only committed records, from memory or segments, and only on a leader with a valid lease. */
 class ReadTest {
-    private static final PartitionSettings TWO_WAITERS =
-            new PartitionSettings(1 << 20, 8 << 20, 6 << 20, 1 << 20, 10, 1_000_000, 2, 100, 100);
+    private static final PartitionSettings TWO_WAITERS = Copy.of(PartitionSettings.DEFAULT)
+            .with(PartitionSettings::maxQueuedBytes, 8 << 20)
+            .with(PartitionSettings::maxProducers, 10)
+            .with(PartitionSettings::producerExpiryMs, 1_000_000)
+            .with(PartitionSettings::maxFetchWaiters, 2)
+            .with(PartitionSettings::saveEveryEntries, 100)
+            .with(PartitionSettings::saveEveryNanos, 100)
+            .build();
 
     private final ReplicaFixture fixture = new ReplicaFixture(TWO_WAITERS);
 

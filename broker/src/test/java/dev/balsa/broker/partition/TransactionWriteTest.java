@@ -20,6 +20,7 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.log.CompactedPrefix;
 import dev.balsa.raft.core.RejectReason;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -323,15 +324,16 @@ class TransactionWriteTest {
 
     private static PartitionSettings withMaxProducers(int maxProducers) {
         PartitionSettings base = PartitionSettings.DEFAULT;
-        return new PartitionSettings(
-                base.maxBatchBytes(),
-                base.maxQueuedBytes(),
-                base.maxUncommittedBytes(),
-                base.maxProposalBytes(),
-                maxProducers,
-                base.producerExpiryMs(),
-                base.maxFetchWaiters(),
-                base.saveEveryEntries(),
-                base.saveEveryNanos());
+        return Copy.of(PartitionSettings.DEFAULT)
+                .with(PartitionSettings::maxBatchBytes, base.maxBatchBytes())
+                .with(PartitionSettings::maxQueuedBytes, base.maxQueuedBytes())
+                .with(PartitionSettings::maxUncommittedBytes, base.maxUncommittedBytes())
+                .with(PartitionSettings::maxProposalBytes, base.maxProposalBytes())
+                .with(PartitionSettings::maxProducers, maxProducers)
+                .with(PartitionSettings::producerExpiryMs, base.producerExpiryMs())
+                .with(PartitionSettings::maxFetchWaiters, base.maxFetchWaiters())
+                .with(PartitionSettings::saveEveryEntries, base.saveEveryEntries())
+                .with(PartitionSettings::saveEveryNanos, base.saveEveryNanos())
+                .build();
     }
 }

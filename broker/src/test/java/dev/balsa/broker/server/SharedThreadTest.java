@@ -8,14 +8,15 @@ import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
-import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.crash.CrashFs;
+import dev.balsa.raft.runtime.CatchUpThrottle;
 import dev.balsa.raft.runtime.GroupMessage;
 import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.PeerTransport;
+import dev.balsa.testing.Copy;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
@@ -131,10 +132,16 @@ class SharedThreadTest {
         LogDirectories store = LogDirectories.stepped(
                 disk,
                 List.of(directory),
-                new LogStoreSettings(64 << 10, 3, SegmentSettings.DEFAULT, 1, 1, 0),
+                Copy.of(LogStoreSettings.DEFAULT)
+                        .with(LogStoreSettings::journalFileBytes, 64 << 10)
+                        .with(LogStoreSettings::journalFiles, 3)
+                        .with(LogStoreSettings::queueBytes, 1)
+                        .with(LogStoreSettings::memoryBytes, 1)
+                        .with(LogStoreSettings::reserveBytes, 0)
+                        .build(),
                 clock::nanos);
         HostDependencies dependencies =
-                new HostDependencies(store, new NoPeers(), clock, _ -> new Random(1), Runnable::run, Assertions::fail);
+                new HostDependencies(store, new NoPeers(), clock, _ -> new Random(1), Runnable::run, Assertions::fail, CatchUpThrottle.NONE);
         return new SystemPlatform()
                 .host(
                         HostSettings.DEFAULT.withLoops(loops),

@@ -1,6 +1,7 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.BatchValidator;
@@ -54,7 +55,8 @@ public final class Batches {
     public static CheckedBatch checked(ByteBuffer bytes) {
         try {
             ProducePolicy policy =
-                    new ProducePolicy(PartitionSettings.MAX_BATCH_BYTES_CAP, TimestampType.CREATE_TIME, Long.MAX_VALUE);
+                    new ProducePolicy(
+                PartitionSettings.MAX_BATCH_BYTES_CAP, TimestampType.CREATE_TIME, Long.MAX_VALUE, new CleanupPolicy(true, false));
             return new BatchValidator(() -> TIME_MS).validate(BatchValidator.parse(bytes, policy), policy);
         } catch (FailureException e) {
             throw new AssertionError(e);

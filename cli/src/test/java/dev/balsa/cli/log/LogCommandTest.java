@@ -26,6 +26,7 @@ import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;
 import dev.balsa.raft.runtime.WriterListener;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -84,8 +85,13 @@ class LogCommandTest {
         directory = temporary.resolve("data");
         NioFileIo io = new NioFileIo();
         DataDirectory.format(io, directory, new DataDirectory.Identity("c1", 4, new UUID(1, 2), List.of()));
-        LogStoreSettings settings =
-                new LogStoreSettings(64 << 10, 4, new SegmentSettings(64 << 10, 4 << 10), 16L << 20, 1 << 20, 0);
+        LogStoreSettings settings = Copy.of(LogStoreSettings.DEFAULT)
+                .with(LogStoreSettings::journalFileBytes, 64 << 10)
+                .with(LogStoreSettings::segments, new SegmentSettings(64 << 10, 4 << 10))
+                .with(LogStoreSettings::queueBytes, 16L << 20)
+                .with(LogStoreSettings::memoryBytes, 1 << 20)
+                .with(LogStoreSettings::reserveBytes, 0)
+                .build();
         Durable durable = new Durable();
         try (JournaledLogStore store = JournaledLogStore.open(io, directory, settings)) {
             ReplicaId self = new ReplicaId(4, new UUID(1, 2));
@@ -222,8 +228,13 @@ class LogCommandTest {
 
     @Test
     void recordsAreDumpedFromTheJournalWithoutReplacedOnes() throws Exception {
-        LogStoreSettings settings =
-                new LogStoreSettings(64 << 10, 4, new SegmentSettings(64 << 10, 4 << 10), 16L << 20, 1 << 20, 0);
+        LogStoreSettings settings = Copy.of(LogStoreSettings.DEFAULT)
+                .with(LogStoreSettings::journalFileBytes, 64 << 10)
+                .with(LogStoreSettings::segments, new SegmentSettings(64 << 10, 4 << 10))
+                .with(LogStoreSettings::queueBytes, 16L << 20)
+                .with(LogStoreSettings::memoryBytes, 1 << 20)
+                .with(LogStoreSettings::reserveBytes, 0)
+                .build();
         try (JournaledLogStore store = JournaledLogStore.open(new NioFileIo(), directory, settings)) {
             GroupLog log = store.groups().getFirst();
             var writer = store.openWriter(new Durable());

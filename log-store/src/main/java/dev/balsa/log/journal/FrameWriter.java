@@ -38,10 +38,6 @@ final class FrameWriter implements RecordCodec.Sink, AutoCloseable {
         this.staging = FileIo.aligned(stagingBytes, Math.min(Integer.highestOneBit(stagingBytes), HUGE_PAGE_BYTES));
     }
 
-    long owner() {
-        return owner;
-    }
-
     /** Begins a frame in the free blocks from {@code block} on. */
     void begin(JournalFile file, int block, JournalBlock.FrameHeader header) throws IOException {
         if (target == null || target.file() != file) {

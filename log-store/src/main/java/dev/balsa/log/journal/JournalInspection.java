@@ -55,11 +55,7 @@ public final class JournalInspection implements AutoCloseable {
 
     /** Lost frames that may have been acknowledged; empty if healthy. */
     public List<JournalCorruption> corruption() {
-        return switch (scanResult) {
-            case JournalScanResult.Intact ignored -> List.of();
-            case JournalScanResult.Torn ignored -> List.of();
-            case JournalScanResult.Corrupt corrupt -> corrupt.corruption();
-        };
+        return scanResult.corruption();
     }
 
     public int frameCount() {

@@ -93,11 +93,7 @@ public final class JournalRecovery implements AutoCloseable {
      * throw {@link #corruptionError}.
      */
     public List<JournalCorruption> corruption() {
-        return switch (scanResult) {
-            case JournalScanResult.Intact ignored -> List.of();
-            case JournalScanResult.Torn ignored -> List.of();
-            case JournalScanResult.Corrupt corrupt -> corrupt.corruption();
-        };
+        return scanResult.corruption();
     }
 
     /** Creates the exception for lost frames that are still needed. */

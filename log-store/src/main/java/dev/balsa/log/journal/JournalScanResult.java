@@ -20,6 +20,11 @@ sealed interface JournalScanResult {
      */
     Set<JournalFile> expendable();
 
+    /** The lost frames that may have been acknowledged. */
+    default List<JournalCorruption> corruption() {
+        return List.of();
+    }
+
     /** No frame is missing. */
     record Intact(List<ScannedFrame> frames, long endLsn, long provenLsn, Set<JournalFile> expendable)
             implements JournalScanResult {}

@@ -8,6 +8,7 @@ import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,26 +58,20 @@ record LogView(List<ClosedSegment> closed, @Nullable ActiveView active, SegmentP
 
     /** The segment in whose range this index falls; the log must not be empty and not begin after it. */
     ReadableSegment segmentForIndex(long index) {
-        int low = 0;
-        int high = size() - 1;
-        while (low < high) {
-            int middle = (low + high + 1) >>> 1;
-            if (segment(middle).header().baseIndex() <= index) {
-                low = middle;
-            } else {
-                high = middle - 1;
-            }
-        }
-        return segment(low);
+        return lastStartingAtOrBefore(index, SegmentHeader::baseIndex);
     }
 
     /** The segment in whose range this offset falls; the log must not be empty and not begin after it. */
     ReadableSegment segmentForOffset(long offset) {
+        return lastStartingAtOrBefore(offset, SegmentHeader::baseOffset);
+    }
+
+    private ReadableSegment lastStartingAtOrBefore(long position, ToLongFunction<SegmentHeader> start) {
         int low = 0;
         int high = size() - 1;
         while (low < high) {
             int middle = (low + high + 1) >>> 1;
-            if (segment(middle).header().baseOffset() <= offset) {
+            if (start.applyAsLong(segment(middle).header()) <= position) {
                 low = middle;
             } else {
                 high = middle - 1;

@@ -13,6 +13,7 @@ import dev.balsa.log.io.FileHandle;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -28,7 +29,13 @@ import org.junit.jupiter.api.BeforeEach;
 abstract class CorruptibleLogFixture {
     static final RaftGroupId GROUP = new RaftGroupId(7);
     static final Path DIRECTORY = Path.of("/data/logs-0");
-    static final SegmentSettings SETTINGS = new SegmentSettings(2_500, 300, 4, 1 << 20, 500);
+    static final SegmentSettings SETTINGS = Copy.of(SegmentSettings.DEFAULT)
+            .with(SegmentSettings::segmentBytes, 2_500)
+            .with(SegmentSettings::indexIntervalBytes, 300)
+            .with(SegmentSettings::maxOpenFiles, 4)
+            .with(SegmentSettings::indexCacheBytes, 1 << 20)
+            .with(SegmentSettings::indexFlushBytes, 500)
+            .build();
     static final int COUNT = 150;
 
     record Location(Path file, long position, Entry entry) {}

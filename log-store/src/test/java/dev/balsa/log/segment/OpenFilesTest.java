@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.DiskOperation;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -18,7 +19,13 @@ class OpenFilesTest {
     private static final Path DIRECTORY = Path.of("/d");
 
     private final CrashFs disk = new CrashFs(1);
-    private final SegmentPool pool = new SegmentPool(disk, new SegmentSettings(1_000, 100, 2, 100, 100));
+    private final SegmentPool pool = new SegmentPool(disk, Copy.of(SegmentSettings.DEFAULT)
+            .with(SegmentSettings::segmentBytes, 1_000)
+            .with(SegmentSettings::indexIntervalBytes, 100)
+            .with(SegmentSettings::maxOpenFiles, 2)
+            .with(SegmentSettings::indexCacheBytes, 100)
+            .with(SegmentSettings::indexFlushBytes, 100)
+            .build());
     private final OpenFiles files = pool.files;
     private final SegmentDirectory owner = new SegmentDirectory(pool, DIRECTORY);
 

@@ -11,6 +11,7 @@ import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.NioFileIo;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,7 +41,13 @@ class SegmentConcurrencyTest {
     @Test
     void readers_see_only_complete_and_correct_entries() throws Exception {
         makeEntries();
-        SegmentSettings settings = new SegmentSettings(20_000, 1_000, 2, 2_000, 5_000);
+        SegmentSettings settings = Copy.of(SegmentSettings.DEFAULT)
+                .with(SegmentSettings::segmentBytes, 20_000)
+                .with(SegmentSettings::indexIntervalBytes, 1_000)
+                .with(SegmentSettings::maxOpenFiles, 2)
+                .with(SegmentSettings::indexCacheBytes, 2_000)
+                .with(SegmentSettings::indexFlushBytes, 5_000)
+                .build();
         try (SegmentPool pool = new SegmentPool(new NioFileIo(), settings);
                 ExecutorService readers = Executors.newFixedThreadPool(2)) {
             SegmentedLog log = SegmentedLog.open(pool, GROUP, directory, SegmentPosition.EMPTY);
@@ -69,7 +76,13 @@ class SegmentConcurrencyTest {
     @Test
     void a_close_ends_readers_cleanly() throws Exception {
         makeEntries();
-        SegmentSettings settings = new SegmentSettings(20_000, 1_000, 2, 2_000, 5_000);
+        SegmentSettings settings = Copy.of(SegmentSettings.DEFAULT)
+                .with(SegmentSettings::segmentBytes, 20_000)
+                .with(SegmentSettings::indexIntervalBytes, 1_000)
+                .with(SegmentSettings::maxOpenFiles, 2)
+                .with(SegmentSettings::indexCacheBytes, 2_000)
+                .with(SegmentSettings::indexFlushBytes, 5_000)
+                .build();
         SegmentPool pool = new SegmentPool(new NioFileIo(), settings);
         SegmentedLog log = SegmentedLog.open(pool, GROUP, directory, SegmentPosition.EMPTY);
         log.append(entries);

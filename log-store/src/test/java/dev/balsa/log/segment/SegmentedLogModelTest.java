@@ -16,6 +16,7 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,12 +46,13 @@ class SegmentedLogModelTest {
     @MethodSource("seeds")
     void survives_random_faults(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
-        SegmentSettings settings = new SegmentSettings(
-                400 + random.nextInt(4_000),
-                64 + random.nextInt(900),
-                1 + random.nextInt(4),
-                random.nextInt(3) * 1_000,
-                300 + random.nextInt(3_000));
+        SegmentSettings settings = Copy.of(SegmentSettings.DEFAULT)
+                .with(SegmentSettings::segmentBytes, 400 + random.nextInt(4_000))
+                .with(SegmentSettings::indexIntervalBytes, 64 + random.nextInt(900))
+                .with(SegmentSettings::maxOpenFiles, 1 + random.nextInt(4))
+                .with(SegmentSettings::indexCacheBytes, random.nextInt(3) * 1_000)
+                .with(SegmentSettings::indexFlushBytes, 300 + random.nextInt(3_000))
+                .build();
         new Run(new Scenario(settings, 250, random), random, "seed " + seed).go();
     }
 
@@ -58,7 +60,13 @@ class SegmentedLogModelTest {
     @Test
     void survives_a_cut_at_every_operation() throws IOException {
         Scenario scenario =
-                new Scenario(new SegmentSettings(2_500, 400, 2, 1_000, 1_000), 110, new SplittableRandom(77));
+                new Scenario(Copy.of(SegmentSettings.DEFAULT)
+                        .with(SegmentSettings::segmentBytes, 2_500)
+                        .with(SegmentSettings::indexIntervalBytes, 400)
+                        .with(SegmentSettings::maxOpenFiles, 2)
+                        .with(SegmentSettings::indexCacheBytes, 1_000)
+                        .with(SegmentSettings::indexFlushBytes, 1_000)
+                        .build(), 110, new SplittableRandom(77));
         for (long operation = 1; ; operation++) {
             boolean reached = false;
             for (int outcome = 0; outcome < 4; outcome++) {

@@ -16,6 +16,7 @@ import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
 import dev.balsa.raft.membership.Configuration;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -29,7 +30,12 @@ import org.junit.jupiter.api.Test;
 class SegmentedLogTest {
     private static final RaftGroupId GROUP = new RaftGroupId(7);
     private static final Path DIRECTORY = Path.of("/data/logs-0");
-    private static final SegmentSettings SETTINGS = new SegmentSettings(2_000, 300, 2, 1 << 20, 8 << 20);
+    private static final SegmentSettings SETTINGS = Copy.of(SegmentSettings.DEFAULT)
+            .with(SegmentSettings::segmentBytes, 2_000)
+            .with(SegmentSettings::indexIntervalBytes, 300)
+            .with(SegmentSettings::maxOpenFiles, 2)
+            .with(SegmentSettings::indexCacheBytes, 1 << 20)
+            .build();
 
     private final SplittableRandom random = new SplittableRandom(11);
     private final List<Entry> entries = new ArrayList<>();

@@ -17,6 +17,7 @@ import dev.balsa.log.store.StoreInspection;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.HardState;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,8 +32,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DirectSegmentWritesTest {
     private static final int ENTRY_BYTES = 10_000;
 
-    private final StoreFixture fixture = new StoreFixture(new LogStoreSettings(
-            StoreFixture.JOURNAL_FILE_BYTES, 4, new SegmentSettings(16 << 20, 512), 4L << 20, 1 << 20, 0));
+    private final StoreFixture fixture = new StoreFixture(Copy.of(LogStoreSettings.DEFAULT)
+            .with(LogStoreSettings::journalFileBytes, StoreFixture.JOURNAL_FILE_BYTES)
+            .with(LogStoreSettings::segments, new SegmentSettings(16 << 20, 512))
+            .with(LogStoreSettings::queueBytes, 4L << 20)
+            .with(LogStoreSettings::memoryBytes, 1 << 20)
+            .with(LogStoreSettings::reserveBytes, 0)
+            .build());
     private final PartitionLog log = fixture.create(1);
     private long lastIndex;
 

@@ -11,6 +11,7 @@ import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ForwardingFileHandle;
 import dev.balsa.log.io.ForwardingFileIo;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,8 +23,13 @@ class WritebackLimiterTest {
     private static final int GROUPS = 8;
     private static final int ENTRY_BYTES = 16 << 10;
     /** A 2 MiB dirty limit, with files large enough that no checkpoint or roll triggers an fsync. */
-    private static final LogStoreSettings LARGE =
-            new LogStoreSettings(4 << 20, 4, new SegmentSettings(4 << 20, 4 << 10), 16L << 20, 4 << 20, 0);
+    private static final LogStoreSettings LARGE = Copy.of(LogStoreSettings.DEFAULT)
+            .with(LogStoreSettings::journalFileBytes, 4 << 20)
+            .with(LogStoreSettings::segments, new SegmentSettings(4 << 20, 4 << 10))
+            .with(LogStoreSettings::queueBytes, 16L << 20)
+            .with(LogStoreSettings::memoryBytes, 4 << 20)
+            .with(LogStoreSettings::reserveBytes, 0)
+            .build();
 
     private final List<Path> writebacks = new ArrayList<>();
 
@@ -50,8 +56,14 @@ class WritebackLimiterTest {
     @Test
     void syncedBytesDoNotCountAsDirty() throws IOException {
         // The dirty limit is 8 MiB, and a single group is synced every 4 MiB.
-        LogStoreSettings settings =
-                new LogStoreSettings(4 << 20, 16, new SegmentSettings(64 << 20, 4 << 10), 16L << 20, 4 << 20, 0);
+        LogStoreSettings settings = Copy.of(LogStoreSettings.DEFAULT)
+                .with(LogStoreSettings::journalFileBytes, 4 << 20)
+                .with(LogStoreSettings::journalFiles, 16)
+                .with(LogStoreSettings::segments, new SegmentSettings(64 << 20, 4 << 10))
+                .with(LogStoreSettings::queueBytes, 16L << 20)
+                .with(LogStoreSettings::memoryBytes, 4 << 20)
+                .with(LogStoreSettings::reserveBytes, 0)
+                .build();
         StoreFixture fixture = new StoreFixture(settings, new CrashFs(1), this::recordingWritebacks);
         fixture.fill(fixture.create(1), 1, 1_200, ENTRY_BYTES);
         assertEquals(0, fixture.store().stats().checkpoints());

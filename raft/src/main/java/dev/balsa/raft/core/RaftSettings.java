@@ -29,8 +29,17 @@ public record RaftSettings(
         int maxUncommittedBytes,
         int cacheBytes) {
     /** For ticks of 50 ms: heartbeats every 100 ms, elections after 1-2 s, 100-300 ms after a lost connection. */
-    public static final RaftSettings DEFAULT =
-            new RaftSettings(2, 20, 40, 2, 6, 0, 1 << 20, 4 << 20, 8 << 20, 256 << 10);
+    public static final RaftSettings DEFAULT = new RaftSettings(
+            /* heartbeatTicks= */ 2,
+            /* electionTicksMin= */ 20,
+            /* electionTicksMax= */ 40,
+            /* reconnectTicksMin= */ 2,
+            /* reconnectTicksMax= */ 6,
+            /* firstElectionTicks= */ 0,
+            /* maxAppendBytes= */ 1 << 20,
+            /* maxInFlightBytes= */ 4 << 20,
+            /* maxUncommittedBytes= */ 8 << 20,
+            /* cacheBytes= */ 256 << 10);
 
     public RaftSettings {
         require(heartbeatTicks >= 1, "heartbeatTicks must be at least 1");

@@ -30,19 +30,6 @@ public record RecoveredLog(
         long commitHint,
         @Nullable UnreadableEntry unreadable) {
 
-    /** A log whose newest stored entry is in the tail. */
-    public RecoveredLog(
-            HardState hardState,
-            SnapshotMetadata base,
-            List<EntryId> terms,
-            List<ConfigurationAt> configurations,
-            List<Entry> tail,
-            long lastIndex,
-            long storedIndex,
-            long commitHint) {
-        this(hardState, base, terms, configurations, tail, lastIndex, storedIndex, commitHint, null);
-    }
-
     /** A configuration and the index of the entry that holds it. */
     public record ConfigurationAt(long index, Configuration configuration) {}
 
@@ -57,6 +44,7 @@ public record RecoveredLog(
     /** The log of a replica that was just created with the topic. */
     public static RecoveredLog empty(Configuration initial) {
         return new RecoveredLog(
-                HardState.INITIAL, SnapshotMetadata.initial(initial), List.of(), List.of(), List.of(), 0, 0, 0);
+                HardState.INITIAL, SnapshotMetadata.initial(initial), List.of(), List.of(), List.of(), 0, 0, 0,
+                null);
     }
 }

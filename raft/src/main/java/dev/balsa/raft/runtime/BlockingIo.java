@@ -4,6 +4,7 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -60,17 +61,9 @@ final class BlockingIo {
 
     /** @return false if too many tasks are in flight, in which case the callback is not called */
     boolean submitRead(GroupLog log, long fromIndex, int maxBytes, ReadListener callback) {
-        if (inFlight == limit) {
-            return false;
-        }
-        inFlight++;
-        try {
-            executor.execute(() -> read(log, fromIndex, maxBytes, callback));
-            return true;
-        } catch (RejectedExecutionException full) {
-            inFlight--;
-            return false;
-        }
+        List<Entry> entries = new ArrayList<>();
+        return submit(
+                () -> entries.addAll(read(log, fromIndex, maxBytes)), failure -> callback.onComplete(entries, failure));
     }
 
     /**
@@ -111,24 +104,14 @@ final class BlockingIo {
         }
     }
 
-    private void read(GroupLog log, long fromIndex, int maxBytes, ReadListener callback) {
-        List<Entry> entries = List.of();
-        IOException failure = null;
+    private static List<Entry> read(GroupLog log, long fromIndex, int maxBytes) throws IOException {
         try {
-            entries = log.read(fromIndex, maxBytes);
+            List<Entry> entries = log.read(fromIndex, maxBytes);
             requireContiguous(entries, fromIndex);
-        } catch (IOException e) {
-            failure = e;
+            return entries;
         } catch (RuntimeException e) {
-            failure = new IOException("reading from entry " + fromIndex + " failed: " + e, e);
+            throw new IOException("reading from entry " + fromIndex + " failed: " + e, e);
         }
-        List<Entry> result = failure == null ? entries : List.of();
-        IOException cause = failure;
-        loop.accept(() -> {
-            inFlight--;
-            callback.onComplete(result, cause);
-            admitWaiting();
-        });
     }
 
     private static void requireContiguous(List<Entry> entries, long fromIndex) throws IOException {

@@ -30,6 +30,15 @@ import java.util.function.Function;
  * The caller supplies the thread.
  */
 final class GroupLoop {
+    /**
+     * Missed ticks replayed after a stall. The rest are dropped, so that a paused process does not fire all its
+     * timeouts before reading its messages.
+     */
+    static final int MAX_CATCH_UP_TICKS = 3;
+
+    /** The time after which an iteration takes no more events; checked periodically. */
+    static final long MAX_ITERATION_NANOS = 1_000_000;
+
     /** Limits flush rounds, so that a listener that proposes from every callback cannot starve other events. */
     private static final int MAX_ROUNDS = 8;
 
@@ -82,7 +91,7 @@ final class GroupLoop {
         this.blockingIo = new BlockingIo(dependencies.blockingIo(), this::execute, settings.maxBlockingTasks());
         this.ticks = new TickSchedule(
                 settings.tickNanos(),
-                settings.maxCatchUpTicks(),
+                MAX_CATCH_UP_TICKS,
                 dependencies.clock().nanos());
         // Include journals that hold none of this loop's groups: any journal failure halts all groups.
         dependencies
@@ -350,7 +359,7 @@ final class GroupLoop {
             event.run();
             if (++workSinceClockCheck >= EVENTS_PER_CLOCK_CHECK) {
                 workSinceClockCheck = 0;
-                if (dependencies.clock().nanos() - startNanos > settings.maxIterationNanos()) {
+                if (dependencies.clock().nanos() - startNanos > MAX_ITERATION_NANOS) {
                     return;
                 }
             }

@@ -19,16 +19,4 @@ public record HostDependencies(
         Function<RaftGroupId, RandomGenerator> random,
         Executor blockingIo,
         HostFailureListener failures,
-        CatchUpThrottle throttle) {
-
-    /** Ports of a host that throttles nothing. */
-    public HostDependencies(
-            LogStore store,
-            PeerTransport transport,
-            MonotonicClock clock,
-            Function<RaftGroupId, RandomGenerator> random,
-            Executor blockingIo,
-            HostFailureListener failures) {
-        this(store, transport, clock, random, blockingIo, failures, CatchUpThrottle.NONE);
-    }
-}
+        CatchUpThrottle throttle) {}

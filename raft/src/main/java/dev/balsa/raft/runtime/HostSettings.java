@@ -5,10 +5,7 @@ package dev.balsa.raft.runtime;
  *
  * @param loops number of event loops, at least 1
  * @param tickNanos duration of one Raft tick
- * @param maxCatchUpTicks missed ticks replayed after a stall; the rest are dropped, so that a paused process does not
- *     fire all its timeouts before reading its messages
  * @param maxIterationEvents mailbox events per iteration
- * @param maxIterationNanos time after which an iteration takes no more events; checked periodically
  * @param mailboxBytes memory limit for offered tasks queued on one loop
  * @param maxBlockingTasks in-flight blocking I/O tasks per loop
  * @param deliveryBytes size of one segment read for a listener that is catching up
@@ -18,22 +15,22 @@ package dev.balsa.raft.runtime;
 public record HostSettings(
         int loops,
         long tickNanos,
-        int maxCatchUpTicks,
         int maxIterationEvents,
-        long maxIterationNanos,
         long mailboxBytes,
         int maxBlockingTasks,
         int deliveryBytes,
         long cacheBytes) {
-    /**
-     * One loop, 50 ms ticks with at most 3 replayed, iterations of 512 events or 1 ms, 32 MiB of queued proposals, 16
-     * MiB of cache.
-     */
-    public static final HostSettings DEFAULT =
-            new HostSettings(1, 50_000_000L, 3, 512, 1_000_000L, 32L << 20, 16, 1 << 20, 16L << 20);
+    public static final HostSettings DEFAULT = new HostSettings(
+            /* loops= */ 1,
+            /* tickNanos= */ 50_000_000L,
+            /* maxIterationEvents= */ 512,
+            /* mailboxBytes= */ 32L << 20,
+            /* maxBlockingTasks= */ 16,
+            /* deliveryBytes= */ 1 << 20,
+            /* cacheBytes= */ 16L << 20);
 
     public HostSettings {
-        if (loops < 1 || tickNanos < 1 || maxCatchUpTicks < 1 || maxIterationEvents < 1 || maxBlockingTasks < 1) {
+        if (loops < 1 || tickNanos < 1 || maxIterationEvents < 1 || maxBlockingTasks < 1) {
             throw new IllegalArgumentException("loops, ticks, events and reads must be at least 1");
         }
     }
@@ -47,9 +44,7 @@ public record HostSettings(
         return new HostSettings(
                 count,
                 tickNanos,
-                maxCatchUpTicks,
                 maxIterationEvents,
-                maxIterationNanos,
                 mailboxBytes,
                 maxBlockingTasks,
                 deliveryBytes,

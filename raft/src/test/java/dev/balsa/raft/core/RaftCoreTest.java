@@ -73,7 +73,7 @@ class RaftCoreTest {
     private static RaftCore recovered(long storedIndex, long commitHint) {
         RecoveredLog log = Replicas.log(VOTED, Replicas.voters(1, 2, 3), 1, 1, 1, 1);
         return Replicas.core(
-                1, new RecoveredLog(VOTED, log.base(), log.terms(), List.of(), log.tail(), 4, storedIndex, commitHint));
+                1, new RecoveredLog(VOTED, log.base(), log.terms(), List.of(), log.tail(), 4, storedIndex, commitHint, null));
     }
 
     @Test
@@ -90,7 +90,8 @@ class RaftCoreTest {
                 log.tail(),
                 3,
                 0,
-                0);
+                0,
+                null);
         assertEquals(newest, Replicas.core(1, with).status().configuration());
     }
 

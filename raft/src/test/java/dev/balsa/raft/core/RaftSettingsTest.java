@@ -2,37 +2,30 @@ package dev.balsa.raft.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RaftSettingsTest {
-    private static void assertRejected(int heartbeat, int min, int max, int reconnectMin, int reconnectMax, int first) {
-        assertThrows(
-                IllegalArgumentException.class,
-                () -> new RaftSettings(heartbeat, min, max, reconnectMin, reconnectMax, first, 1, 1, 1, 0));
-    }
-
-    @Test
-    void rejectsInvalidTimeouts() {
-        assertRejected(0, 10, 20, 2, 6, 0);
-        assertRejected(10, 10, 20, 2, 6, 0);
-        assertRejected(2, 10, 9, 2, 6, 0);
-        assertRejected(2, 10, 20, -1, 6, 0);
-        assertRejected(2, 10, 20, 7, 6, 0);
-        assertRejected(2, 10, 20, 2, 6, -1);
-    }
-
-    @Test
-    void rejectsInvalidLimits() {
-        for (int zero = 0; zero < 3; zero++) {
-            int append = zero == 0 ? 0 : 1;
-            int inFlight = zero == 1 ? 0 : 1;
-            int uncommitted = zero == 2 ? 0 : 1;
-            assertThrows(
-                    IllegalArgumentException.class,
-                    () -> new RaftSettings(2, 10, 20, 2, 6, 0, append, inFlight, uncommitted, 0));
-        }
-        assertThrows(IllegalArgumentException.class, () -> new RaftSettings(2, 10, 20, 2, 6, 0, 1, 1, 1, -1));
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "heartbeat=0",
+                "heartbeat=10",
+                "election-max=9",
+                "reconnect-min=-1",
+                "reconnect-min=7",
+                "first-election=-1",
+                "append=0",
+                "in-flight=0",
+                "uncommitted=0",
+                "cache=-1"
+            })
+    void rejectsInvalidValue(String change) {
+        var e = assertThrows(IllegalArgumentException.class, () -> TestSettings.with(TestSettings.SMALL, change));
+        assertTrue(e.getMessage().contains(" must "), e::getMessage);
     }
 
     @Test

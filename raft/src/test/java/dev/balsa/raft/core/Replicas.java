@@ -18,7 +18,7 @@ import java.util.UUID;
 
 /** Replicas, logs and entries for tests of the core. */
 final class Replicas {
-    static final RaftSettings SETTINGS = new RaftSettings(2, 10, 20, 2, 6, 0, 1000, 4000, 8000, 0);
+    static final RaftSettings SETTINGS = TestSettings.SMALL;
 
     private Replicas() {}
 
@@ -49,7 +49,8 @@ final class Replicas {
             }
         }
         return new RecoveredLog(
-                hardState, SnapshotMetadata.initial(configuration), boundaries, List.of(), entries, terms.length, 0, 0);
+                hardState, SnapshotMetadata.initial(configuration), boundaries, List.of(), entries, terms.length, 0, 0,
+                null);
     }
 
     static GroupState state(int self, RecoveredLog log) {

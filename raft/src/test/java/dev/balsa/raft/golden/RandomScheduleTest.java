@@ -10,6 +10,7 @@ import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
+import dev.balsa.raft.core.TestSettings;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.membership.Configuration;
@@ -32,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * stop.
  */
 class RandomScheduleTest {
-    private static final RaftSettings SETTINGS = new RaftSettings(2, 10, 20, 2, 6, 0, 40, 120, 400, 30);
+    private static final RaftSettings SETTINGS = TestSettings.of("election-min=10 election-max=20 append=40 in-flight=120 uncommitted=400 cache=30");
     private static final int STEPS = 3_000;
 
     static LongStream seeds() {

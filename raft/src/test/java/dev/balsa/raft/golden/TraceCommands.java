@@ -7,6 +7,7 @@ import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
+import dev.balsa.raft.core.TestSettings;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.membership.Configuration;
@@ -60,7 +61,7 @@ final class TraceCommands {
     private final Map<Integer, TraceNode> nodes = new TreeMap<>();
     private final TraceNetwork network = new TraceNetwork();
     private List<String> output = new ArrayList<>();
-    private RaftSettings settings = new RaftSettings(2, 10, 20, 2, 6, 0, 1000, 4000, 8000, 0);
+    private RaftSettings settings = TestSettings.SMALL;
     private long lastToken;
 
     List<String> run(String line) {
@@ -129,7 +130,7 @@ final class TraceCommands {
     private void createNodes(String text) {
         String[] parts = text.split("\\s+set\\s+", -1);
         if (parts.length > 1) {
-            settings = TraceSettings.with(settings, parts[1]);
+            settings = TestSettings.with(settings, parts[1]);
         }
         String[] sections = (" voters" + parts[0]).split("\\s+(?=[a-z])", -1);
         List<ReplicaId> voters = new ArrayList<>();

@@ -173,6 +173,7 @@ final class TraceDisk {
                 tail,
                 lastIndex(),
                 storedIndex,
-                Math.max(commitHint, storedIndex));
+                Math.max(commitHint, storedIndex),
+                null);
     }
 }

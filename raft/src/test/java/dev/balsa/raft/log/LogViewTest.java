@@ -37,7 +37,8 @@ class LogViewTest {
                 tail,
                 lastIndex,
                 storedIndex,
-                storedIndex);
+                storedIndex,
+                null);
     }
 
     @Test
@@ -60,7 +61,8 @@ class LogViewTest {
                         List.of(entry(4, 3, 10), entry(5, 3, 10)),
                         5,
                         4,
-                        4),
+                        4,
+                        null),
                 0);
         assertEquals(1, log.termAt(3));
         log.repairTerms(List.of(new EntryId(1, 1), new EntryId(2, 2), new EntryId(4, 3)));
@@ -212,7 +214,8 @@ class LogViewTest {
                 good.tail(),
                 4,
                 0,
-                0);
+                0,
+                null);
         assertThrows(InvariantViolation.class, () -> new LogView(shorter, 0));
         RecoveredLog otherTerm = new RecoveredLog(
                 good.hardState(),
@@ -222,7 +225,8 @@ class LogViewTest {
                 good.tail(),
                 3,
                 0,
-                0);
+                0,
+                null);
         assertThrows(InvariantViolation.class, () -> new LogView(otherTerm, 0));
     }
 

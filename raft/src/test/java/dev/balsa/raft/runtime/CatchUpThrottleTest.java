@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.core.TestSettings;
 import dev.balsa.raft.membership.Configuration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class CatchUpThrottleTest {
 
     private static final RaftGroupId GROUP = new RaftGroupId(1);
-    private static final RaftSettings SMALL = new RaftSettings(2, 20, 40, 2, 6, 0, 256, 1024, 8 << 20, 256);
+    private static final RaftSettings SMALL = TestSettings.of("append=256 in-flight=1024 cache=256");
     private static final String RECORD = "x".repeat(100);
 
     /** Applies to every peer, and refills only when the test or the host says so. */

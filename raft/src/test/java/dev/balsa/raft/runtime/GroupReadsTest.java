@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.core.TestSettings;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
 import java.util.ArrayList;
@@ -21,10 +22,17 @@ class GroupReadsTest {
     private static final int ENTRIES = 300;
 
     /** Small requests and a small cache, so that a slight lag forces segment reads. */
-    private static final RaftSettings SMALL = new RaftSettings(2, 20, 40, 2, 6, 0, 256, 1024, 8 << 20, 256);
+    private static final RaftSettings SMALL = TestSettings.of("append=256 in-flight=1024 cache=256");
 
     private static TestCluster cluster(long seed) {
-        HostSettings small = new HostSettings(1, 50 * TestCluster.MS, 3, 512, TestCluster.MS, 1 << 20, 4, 512, 1 << 20);
+        HostSettings small = new HostSettings(
+                /* loops= */ 1,
+                /* tickNanos= */ 50 * TestCluster.MS,
+                /* maxIterationEvents= */ 512,
+                /* mailboxBytes= */ 1 << 20,
+                /* maxBlockingTasks= */ 4,
+                /* deliveryBytes= */ 512,
+                /* cacheBytes= */ 1 << 20);
         TestCluster cluster = new TestCluster(seed, 3, small, SMALL);
         cluster.createGroups(1);
         cluster.brokers.forEach(cluster::boot);

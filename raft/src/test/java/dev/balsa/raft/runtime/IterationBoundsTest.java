@@ -28,7 +28,8 @@ class IterationBoundsTest {
                     () -> nowNanos += nanosPerClockRead,
                     group -> new Random(group.value()),
                     Runnable::run,
-                    cause -> {}));
+                    cause -> {},
+                    CatchUpThrottle.NONE));
 
     private static final class NoPeers implements PeerTransport {
         @Override
@@ -58,7 +59,7 @@ class IterationBoundsTest {
     void timeLimitCountsFromFirstEvent() {
         fillMailbox();
         long beganNanos = nowNanos;
-        nowNanos += 10 * HostSettings.DEFAULT.maxIterationNanos();
+        nowNanos += 10 * GroupLoop.MAX_ITERATION_NANOS;
         host.iterate(beganNanos);
         assertEquals(HostSettings.DEFAULT.maxIterationEvents(), processed.get());
     }
@@ -71,7 +72,7 @@ class IterationBoundsTest {
         for (int i = 0; i < 10; i++) {
             host.onMessages(Collections.nCopies(100, message), processed::incrementAndGet);
         }
-        nanosPerClockRead = 2 * HostSettings.DEFAULT.maxIterationNanos();
+        nanosPerClockRead = 2 * GroupLoop.MAX_ITERATION_NANOS;
         assertTrue(host.iterate(nowNanos), "there is more");
         assertEquals(1, processed.get());
     }
@@ -79,7 +80,7 @@ class IterationBoundsTest {
     @Test
     void stopsAtTimeLimit() {
         fillMailbox();
-        nanosPerClockRead = 2 * HostSettings.DEFAULT.maxIterationNanos();
+        nanosPerClockRead = 2 * GroupLoop.MAX_ITERATION_NANOS;
         assertTrue(host.iterate(nowNanos), "there is more");
         int first = processed.get();
         assertTrue(first > 1 && first < HostSettings.DEFAULT.maxIterationEvents(), () -> first + " events");

@@ -37,8 +37,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LoopDriverTest {
     private static final int THREADS = 4;
     private static final int PER_THREAD = 500;
-    private static final HostSettings SETTINGS =
-            new HostSettings(2, 5_000_000L, 3, 64, 1_000_000L, 1 << 20, 4, 1 << 20, 1 << 20);
+    private static final HostSettings SETTINGS = new HostSettings(
+            /* loops= */ 2,
+            /* tickNanos= */ 5_000_000L,
+            /* maxIterationEvents= */ 64,
+            /* mailboxBytes= */ 1 << 20,
+            /* maxBlockingTasks= */ 4,
+            /* deliveryBytes= */ 1 << 20,
+            /* cacheBytes= */ 1 << 20);
 
     private static final PeerTransport NO_PEERS = new PeerTransport() {
         @Override
@@ -129,7 +135,8 @@ class LoopDriverTest {
 
     private MultiRaftHost host(HostSettings settings, Journal journal, HostFailureListener failures) {
         HostDependencies dependencies = new HostDependencies(
-                journal.store, NO_PEERS, System::nanoTime, group -> new Random(1), Runnable::run, failures);
+                journal.store, NO_PEERS, System::nanoTime, group -> new Random(1), Runnable::run, failures,
+                CatchUpThrottle.NONE);
         return isShared
                 ? MultiRaftHost.sharing(shared, settings, dependencies)
                 : MultiRaftHost.threaded(settings, dependencies);
@@ -207,8 +214,14 @@ class LoopDriverTest {
     @Test
     void noWakeUpIsLost() throws Exception {
         // Ticks are an hour apart, so they cannot mask a lost wake-up.
-        HostSettings rareTicks =
-                new HostSettings(1, 3_600_000_000_000L, 3, 64, 1_000_000L, 1 << 20, 4, 1 << 20, 1 << 20);
+        HostSettings rareTicks = new HostSettings(
+                /* loops= */ 1,
+                /* tickNanos= */ 3_600_000_000_000L,
+                /* maxIterationEvents= */ 64,
+                /* mailboxBytes= */ 1 << 20,
+                /* maxBlockingTasks= */ 4,
+                /* deliveryBytes= */ 1 << 20,
+                /* cacheBytes= */ 1 << 20);
         try (Journal journal = new Journal()) {
             MultiRaftHost host = host(rareTicks, journal, cause -> {});
             RaftGroup group = start(host, journal, new Counter());

@@ -65,7 +65,8 @@ final class MemoryLogStore implements LogStore, LogJournal {
                     List.copyOf(durable.subList(tailFrom, durable.size())),
                     lastIndex(),
                     storedIndex,
-                    storedIndex);
+                    storedIndex,
+                    null);
         }
 
         @Override

@@ -153,9 +153,7 @@ class MultiRaftHostTest {
         HostSettings settings = new HostSettings(
                 usual.loops(),
                 usual.tickNanos(),
-                usual.maxCatchUpTicks(),
                 usual.maxIterationEvents(),
-                usual.maxIterationNanos(),
                 usual.mailboxBytes(),
                 usual.maxBlockingTasks(),
                 usual.deliveryBytes(),
@@ -267,7 +265,7 @@ class MultiRaftHostTest {
         old.isPaused = false;
         cluster.step();
         int caughtUp = old.listener(FIRST).ticks - ticksBefore;
-        assertTrue(caughtUp <= HostSettings.DEFAULT.maxCatchUpTicks(), caughtUp + " ticks replayed");
+        assertTrue(caughtUp <= GroupLoop.MAX_CATCH_UP_TICKS, caughtUp + " ticks replayed");
         cluster.runUntil("the old leader follows", 500, () -> group.status().role() == Role.FOLLOWER);
         assertTrue(group.readsUntilNanos().isEmpty());
     }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.Role;
+import dev.balsa.raft.core.TestSettings;
 import dev.balsa.raft.core.TransferFailure;
 import dev.balsa.raft.runtime.TestCluster.Broker;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ class OverloadTest {
     private static final RaftGroupId GROUP = new RaftGroupId(1);
 
     /** Five heartbeats per election timeout, as for the partitions of a broker. */
-    private static final RaftSettings RAFT = new RaftSettings(4, 20, 40, 2, 6, 0, 1 << 20, 4 << 20, 8 << 20, 256 << 10);
+    private static final RaftSettings RAFT = TestSettings.of("heartbeat=4");
 
     private final TestCluster cluster = new TestCluster(1, 3, HostSettings.DEFAULT, RAFT);
     private final Broker leader = cluster.brokers.get(0);

@@ -89,7 +89,8 @@ class SeveralJournalsTest {
                         () -> nowNanos,
                         group -> new Random(group.value()),
                         Runnable::run,
-                        failures::add));
+                        failures::add,
+                        CatchUpThrottle.NONE));
         for (GroupLog log : disks.groups()) {
             host.start(log, RaftSettings.DEFAULT, new TestEntries(), 0, group -> {
                 TestListener listener = new TestListener(group, 0, null);

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.core.TestSettings;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,7 @@ class SnapshotInstallerTest {
     private static final RaftGroupId GROUP = new RaftGroupId(1);
 
     /** 64-byte chunks, so that a snapshot needs several. */
-    private static final RaftSettings SMALL = new RaftSettings(2, 20, 40, 2, 6, 0, 64, 256, 8 << 20, 64);
+    private static final RaftSettings SMALL = TestSettings.of("append=64 in-flight=256 cache=64");
 
     private final List<String> texts = new ArrayList<>();
 

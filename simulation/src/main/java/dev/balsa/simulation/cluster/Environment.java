@@ -118,16 +118,16 @@ public record Environment(
         int shortest = (int) (6 * electionUs / TICK_US) + 1;
         int electionMin = Math.max(shortest, random.pick(List.of(5, 10, 20, 30)));
         return new RaftSettings(
-                2,
-                electionMin,
-                electionMin + random.between(electionMin / 2, electionMin),
-                2,
-                6,
-                random.chance(0.3) ? 2 : 0,
-                random.pick(List.of(1, 500, 4_000, 64_000)),
-                random.pick(List.of(2_000, 8_000, 256_000)),
-                random.pick(List.of(6_000, 30_000, 1_000_000)),
-                random.pick(List.of(0, 1_000, 50_000)));
+                /* heartbeatTicks= */ 2,
+                /* electionTicksMin= */ electionMin,
+                /* electionTicksMax= */ electionMin + random.between(electionMin / 2, electionMin),
+                /* reconnectTicksMin= */ 2,
+                /* reconnectTicksMax= */ 6,
+                /* firstElectionTicks= */ random.chance(0.3) ? 2 : 0,
+                /* maxAppendBytes= */ random.pick(List.of(1, 500, 4_000, 64_000)),
+                /* maxInFlightBytes= */ random.pick(List.of(2_000, 8_000, 256_000)),
+                /* maxUncommittedBytes= */ random.pick(List.of(6_000, 30_000, 1_000_000)),
+                /* cacheBytes= */ random.pick(List.of(0, 1_000, 50_000)));
     }
 
     private static List<Double> drawClockRates(Randomness random, int nodes) {

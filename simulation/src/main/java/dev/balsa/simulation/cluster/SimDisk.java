@@ -225,7 +225,8 @@ public final class SimDisk {
                 tail,
                 log.lastIndex(),
                 storedIndex,
-                Math.max(commitHint, storedIndex));
+                Math.max(commitHint, storedIndex),
+                null);
     }
 
     // ---- faults -------------------------------------------------------------------------------------------------

@@ -7,9 +7,7 @@ import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
 import dev.balsa.common.error.ErrorReason;
-import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftStatus;
-import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,21 +23,22 @@ import org.jspecify.annotations.Nullable;
  * This broker's replica of one partition of the transactions topic. Thread-safe and non-blocking. Futures complete on
  * the event loop and fail with {@link dev.balsa.broker.error.FailureException}.
  */
-public final class TransactionCoordinator implements Coordinator {
+public final class TransactionCoordinator extends Coordinator {
     private static final int REQUEST_BYTES = 512;
     private static final int ELEMENT_BYTES = 32;
 
     /** A record holds the whole state of an id, so few commands per entry also bound the size of an entry. */
-    private static final StateMachineRuntime.Options OPTIONS =
-            new StateMachineRuntime.Options("transaction coordinator", 20_000, 128, 4, false);
+    private static final StateMachineRuntime.Options OPTIONS = new StateMachineRuntime.Options(
+            "transaction coordinator",
+            /* maxPendingRequests= */ 20_000,
+            /* maxCommandsPerEntry= */ 128,
+            /* maxEntriesInFlight= */ 4,
+            /* isEssential= */ false);
 
-    private final int partition;
-    private final RaftGroup group;
     private final TransactionDependencies dependencies;
     private final StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime;
     private final TransactionDeadlines deadlines = new TransactionDeadlines();
     private final Consumer<TransactionalId.Outcome> onEnded;
-    private volatile View view = new View(0, LeaderAddress.UNKNOWN_ID, false);
 
     TransactionCoordinator(
             int partition,
@@ -47,9 +46,8 @@ public final class TransactionCoordinator implements Coordinator {
             TransactionDependencies dependencies,
             StoredTransactions store,
             Consumer<TransactionalId.Outcome> onEnded) {
+        super(partition, group, dependencies.leadership());
         this.onEnded = onEnded;
-        this.partition = partition;
-        this.group = group;
         this.dependencies = dependencies;
         this.runtime = new StateMachineRuntime<>(
                 group,
@@ -65,32 +63,7 @@ public final class TransactionCoordinator implements Coordinator {
     }
 
     @Override
-    public int partition() {
-        return partition;
-    }
-
-    @Override
-    public RaftGroupId id() {
-        return group.id();
-    }
-
-    @Override
-    public View view() {
-        return view;
-    }
-
-    @Override
-    public boolean isMember() {
-        return runtime.isMember();
-    }
-
-    @Override
-    public boolean isServing() {
-        return runtime.isServing();
-    }
-
-    @Override
-    public GroupListener listener() {
+    public StateMachineRuntime<?, ?, ?> listener() {
         return runtime;
     }
 
@@ -122,11 +95,6 @@ public final class TransactionCoordinator implements Coordinator {
     /** The committed state of this replica, which may be stale. */
     public TransactionsState state() {
         return runtime.state();
-    }
-
-    private void publish(View next) {
-        view = next;
-        dependencies.leadership().onLeaderChange(group.id(), next.term(), next.leaderId());
     }
 
     private final class Machine implements StateMachine<TransactionsState, TransactionCommand, TransactionRecord> {
@@ -189,7 +157,7 @@ public final class TransactionCoordinator implements Coordinator {
 
         @Override
         public void onHalt() {
-            publish(new View(view.term(), LeaderAddress.UNKNOWN_ID, false));
+            publish(new View(view().term(), LeaderAddress.UNKNOWN_ID, false));
         }
     }
 }

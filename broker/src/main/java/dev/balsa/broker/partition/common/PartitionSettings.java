@@ -27,7 +27,15 @@ public record PartitionSettings(
     public static final int MAX_BATCH_BYTES_CAP = 8 << 20;
 
     public static final PartitionSettings DEFAULT = new PartitionSettings(
-            1 << 20, 32 << 20, 6 << 20, 1 << 20, 10_000, 7L * 24 * 60 * 60 * 1000, 1_000, 2_000, 5_000_000_000L);
+            /* maxBatchBytes= */ 1 << 20,
+            /* maxQueuedBytes= */ 32 << 20,
+            /* maxUncommittedBytes= */ 6 << 20,
+            /* maxProposalBytes= */ 1 << 20,
+            /* maxProducers= */ 10_000,
+            /* producerExpiryMs= */ 7L * 24 * 60 * 60 * 1000,
+            /* maxFetchWaiters= */ 1_000,
+            /* saveEveryEntries= */ 2_000,
+            /* saveEveryNanos= */ 5_000_000_000L);
 
     public PartitionSettings {
         if (maxBatchBytes < 1 || maxBatchBytes > MAX_BATCH_BYTES_CAP) {

@@ -21,11 +21,6 @@ import java.util.Map;
  */
 public record ProducePolicy(
         int maxBatchBytes, TimestampType timestampType, long maxTimestampAheadMs, CleanupPolicy cleanup) {
-    /** The policy of a topic that is not compacted. */
-    public ProducePolicy(int maxBatchBytes, TimestampType timestampType, long maxTimestampAheadMs) {
-        this(maxBatchBytes, timestampType, maxTimestampAheadMs, new CleanupPolicy(true, false));
-    }
-
     /** Returns the policy of a group's topic, or the defaults if the topic was deleted. */
     public static ProducePolicy of(MetadataImage image, RaftGroupId group, TopicDefaults defaults) {
         PartitionAssignment assignment = image.partition(group);

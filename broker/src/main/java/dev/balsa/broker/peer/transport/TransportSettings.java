@@ -39,20 +39,20 @@ public record TransportSettings(
     private static final int LARGEST_MESSAGE_BYTES = (8 << 20) + (64 << 10);
 
     public static final TransportSettings DEFAULT = new TransportSettings(
-            4 << 20,
-            32 << 20,
-            256 << 10,
-            4 << 20,
+            /* controlQueueBytes= */ 4 << 20,
+            /* dataQueueBytes= */ 32 << 20,
+            /* frameTargetBytes= */ 256 << 10,
+            /* frameMaxBytes= */ 4 << 20,
             LARGEST_MESSAGE_BYTES,
-            16,
-            8,
-            Duration.ofMillis(50),
-            Duration.ofSeconds(1),
-            Duration.ofSeconds(1),
-            Duration.ofSeconds(2),
-            Duration.ofSeconds(1),
-            Duration.ofSeconds(20),
-            Duration.ofSeconds(5));
+            /* controlRequests= */ 16,
+            /* dataRequests= */ 8,
+            /* reconnectMin= */ Duration.ofMillis(50),
+            /* reconnectMax= */ Duration.ofSeconds(1),
+            /* connectTimeout= */ Duration.ofSeconds(1),
+            /* handshakeTimeout= */ Duration.ofSeconds(2),
+            /* idlePingInterval= */ Duration.ofSeconds(1),
+            /* keepAliveTime= */ Duration.ofSeconds(20),
+            /* keepAliveTimeout= */ Duration.ofSeconds(5));
 
     /** Returns the listener's size limit: the largest message plus framing. */
     int inboundMaxBytes() {

@@ -48,6 +48,7 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.membership.Configuration;
+import dev.balsa.raft.runtime.CatchUpThrottle;
 import dev.balsa.raft.runtime.GroupLog;
 import dev.balsa.raft.runtime.GroupMessage;
 import dev.balsa.raft.runtime.HostDependencies;
@@ -112,7 +113,8 @@ class ReplicaLifecycleTest {
                             System::nanoTime,
                             group -> new SplittableRandom(group.value()),
                             Runnable::run,
-                            fatal::add));
+                            fatal::add,
+                            CatchUpThrottle.NONE));
             StoredProducers producers = new StoredProducers(memory, TestState.snapshots(), Runnable::run, fatal::add);
             replicas = new Replicas(
                     host,

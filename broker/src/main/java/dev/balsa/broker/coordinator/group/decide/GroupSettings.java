@@ -34,6 +34,13 @@ public record GroupSettings(
     /** Limits the compiled RE2 program size, in which repetitions are expanded. */
     public static final int MAX_PATTERN_STEPS = 1_000;
 
-    public static final GroupSettings DEFAULT =
-            new GroupSettings(6_000, 1_800_000, 45_000, 3_000, 300_000, 7L * 24 * 60 * 60 * 1_000, 2_000, 16L << 20);
+    public static final GroupSettings DEFAULT = new GroupSettings(
+            /* minSessionTimeoutMs= */ 6_000,
+            /* maxSessionTimeoutMs= */ 1_800_000,
+            /* defaultSessionTimeoutMs= */ 45_000,
+            /* defaultHeartbeatIntervalMs= */ 3_000,
+            /* defaultRebalanceTimeoutMs= */ 300_000,
+            /* offsetRetentionMs= */ 7L * 24 * 60 * 60 * 1_000,
+            /* maxMembers= */ 2_000,
+            /* maxStateBytes= */ 16L << 20);
 }

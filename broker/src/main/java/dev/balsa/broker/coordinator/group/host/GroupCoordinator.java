@@ -19,9 +19,7 @@ import dev.balsa.broker.metadata.TransactionRegistrar;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
 import dev.balsa.common.error.ErrorReason;
-import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftStatus;
-import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -37,12 +35,16 @@ import org.jspecify.annotations.Nullable;
  * This broker's replica of one partition of the consumer group topic. Thread-safe and non-blocking. Futures complete on
  * the event loop and fail with {@link dev.balsa.broker.error.FailureException}.
  */
-public final class GroupCoordinator implements Coordinator, TransactionParticipant {
+public final class GroupCoordinator extends Coordinator implements TransactionParticipant {
     private static final int READ_BYTES = 64;
     private static final long MARKER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long MAX_MARKER_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final StateMachineRuntime.Options OPTIONS =
-            new StateMachineRuntime.Options("group coordinator", 20_000, 1_000, 2, false);
+    private static final StateMachineRuntime.Options OPTIONS = new StateMachineRuntime.Options(
+            "group coordinator",
+            /* maxPendingRequests= */ 20_000,
+            /* maxCommandsPerEntry= */ 1_000,
+            /* maxEntriesInFlight= */ 2,
+            /* isEssential= */ false);
 
     /**
      * The result of a linearizable read.
@@ -51,20 +53,16 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
      */
     public record ReadResult(GroupsState state, SortedMap<String, Long> heartbeatAgeMs) {}
 
-    private final int partition;
-    private final RaftGroup group;
     private final CoordinatorDependencies dependencies;
     private final StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime;
     private final Runnable topicListener = this::onTopicsChanged;
     private final TransactionFence fence = new TransactionFence();
-    private volatile View view = new View(0, LeaderAddress.UNKNOWN_ID, false);
 
     /** Event loop only. */
     private @Nullable ActiveCoordinator active;
 
     GroupCoordinator(int partition, RaftGroup group, CoordinatorDependencies dependencies, StoredGroups store) {
-        this.partition = partition;
-        this.group = group;
+        super(partition, group, dependencies.leadership());
         this.dependencies = dependencies;
         this.runtime = new StateMachineRuntime<>(
                 group,
@@ -79,34 +77,9 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
         dependencies.topics().listen(topicListener);
     }
 
-    @Override
-    public int partition() {
-        return partition;
-    }
-
-    @Override
-    public RaftGroupId id() {
-        return group.id();
-    }
-
-    @Override
-    public View view() {
-        return view;
-    }
-
     /** The committed state of this replica, which may be stale. */
     public GroupsState state() {
         return runtime.state();
-    }
-
-    @Override
-    public boolean isMember() {
-        return runtime.isMember();
-    }
-
-    @Override
-    public boolean isServing() {
-        return runtime.isServing();
     }
 
     /**
@@ -225,7 +198,7 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
     }
 
     @Override
-    public GroupListener listener() {
+    public StateMachineRuntime<?, ?, ?> listener() {
         return runtime;
     }
 
@@ -237,13 +210,13 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
         });
     }
 
-    private void publish(View next) {
-        if (!next.leads() || next.term() != view.term()) {
+    @Override
+    protected void publish(View next) {
+        if (!next.leads() || next.term() != view().term()) {
             active = null;
         }
-        view = next;
         fence.onRoleChange();
-        dependencies.leadership().onLeaderChange(group.id(), next.term(), next.leaderId());
+        super.publish(next);
     }
 
     private final class Machine implements StateMachine<GroupsState, CoordinatorRequest, GroupRecord> {
@@ -291,7 +264,7 @@ public final class GroupCoordinator implements Coordinator, TransactionParticipa
         @Override
         public void onHalt() {
             dependencies.topics().unlisten(topicListener);
-            publish(new View(view.term(), LeaderAddress.UNKNOWN_ID, false));
+            publish(new View(view().term(), LeaderAddress.UNKNOWN_ID, false));
         }
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
 import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.testing.Copy;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -16,7 +17,14 @@ class AbandonedTopicsTest {
     private static final long RETENTION_MS = 90_000;
 
     private final CoordinatorFixture fixture = new CoordinatorFixture(
-            new GroupSettings(6_000, HOUR_MS, HOUR_MS, 3_000, HOUR_MS, RETENTION_MS, 10, 1 << 20));
+            Copy.of(GroupSettings.DEFAULT)
+                    .with(GroupSettings::maxSessionTimeoutMs, HOUR_MS)
+                    .with(GroupSettings::defaultSessionTimeoutMs, HOUR_MS)
+                    .with(GroupSettings::defaultRebalanceTimeoutMs, HOUR_MS)
+                    .with(GroupSettings::offsetRetentionMs, RETENTION_MS)
+                    .with(GroupSettings::maxMembers, 10)
+                    .with(GroupSettings::maxStateBytes, 1 << 20)
+                    .build());
 
     private void submit(GroupRequest request) {
         var reply = fixture.submit(request, 0);

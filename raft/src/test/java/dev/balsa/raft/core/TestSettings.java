@@ -1,25 +1,33 @@
-package dev.balsa.raft.golden;
+package dev.balsa.raft.core;
 
-import dev.balsa.raft.core.RaftSettings;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Reads settings of a trace: {@code in-flight=100 cache=10}. */
-final class TraceSettings {
-    private TraceSettings() {}
+/** Changes settings by name, in tests and traces: {@code in-flight=100 cache=10}. */
+public final class TestSettings {
+    /** Short timeouts and small limits, without a cache. */
+    public static final RaftSettings SMALL =
+            of("election-min=10 election-max=20 append=1000 in-flight=4000 uncommitted=8000 cache=0");
 
-    static RaftSettings with(RaftSettings settings, String text) {
+    private TestSettings() {}
+
+    /** Changes {@link RaftSettings#DEFAULT}. */
+    public static RaftSettings of(String text) {
+        return with(RaftSettings.DEFAULT, text);
+    }
+
+    public static RaftSettings with(RaftSettings settings, String text) {
         Map<String, Integer> changes = new HashMap<>();
         for (String word : text.strip().split("\\s+", -1)) {
             String[] pair = word.split("=", -1);
             changes.put(pair[0], Integer.parseInt(pair[1]));
         }
         RaftSettings changed = new RaftSettings(
-                settings.heartbeatTicks(),
-                settings.electionTicksMin(),
-                settings.electionTicksMax(),
-                settings.reconnectTicksMin(),
-                settings.reconnectTicksMax(),
+                take(changes, "heartbeat", settings.heartbeatTicks()),
+                take(changes, "election-min", settings.electionTicksMin()),
+                take(changes, "election-max", settings.electionTicksMax()),
+                take(changes, "reconnect-min", settings.reconnectTicksMin()),
+                take(changes, "reconnect-max", settings.reconnectTicksMax()),
                 take(changes, "first-election", settings.firstElectionTicks()),
                 take(changes, "append", settings.maxAppendBytes()),
                 take(changes, "in-flight", settings.maxInFlightBytes()),
