@@ -33,7 +33,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * stop.
  */
 class RandomScheduleTest {
-    private static final RaftSettings SETTINGS = TestSettings.of("election-min=10 election-max=20 append=40 in-flight=120 uncommitted=400 cache=30");
+    private static final RaftSettings SETTINGS =
+            TestSettings.of("election-min=10 election-max=20 append=40 in-flight=120 uncommitted=400 cache=30");
     private static final int STEPS = 3_000;
 
     static LongStream seeds() {
