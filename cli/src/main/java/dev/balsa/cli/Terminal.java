@@ -1,6 +1,5 @@
 package dev.balsa.cli;
 
-import com.google.gson.GsonBuilder;
 import java.io.Console;
 import java.io.PrintWriter;
 import org.jspecify.annotations.Nullable;
@@ -26,13 +25,9 @@ public final class Terminal {
         return OutputCheck.hasFailed(spec().commandLine().getOut());
     }
 
-    /** Prints maps, collections and scalars to standard output as one line of JSON. */
+    /** Prints a value to standard output as one line of {@link Json}. */
     public void json(Object document) {
-        line(new GsonBuilder()
-                .disableHtmlEscaping()
-                .serializeSpecialFloatingPointValues()
-                .create()
-                .toJson(document));
+        line(Json.encode(document));
     }
 
     /** Prints a progress line to standard error. */

@@ -1,13 +1,9 @@
 package dev.balsa.cli.access;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Terminal;
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.client.admin.AclBinding;
-import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -21,28 +17,19 @@ import picocli.CommandLine.Mixin;
             "  balsa acl add --principal User:bob --consumer --topic orders --group billing",
             "  balsa acl add --principal User:ops --operation describe --cluster"
         })
-final class AddAclCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class AddAclCommand extends AdminCommand {
     @Mixin
     private AclOptions acls = new AclOptions();
 
     @Override
-    public Integer call() throws IOException {
+    protected void run() throws IOException {
         List<AclBinding> bindings = acls.bindings();
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            List<AclBinding> created = admin.security().createAcls(bindings);
-            if (created.isEmpty()) {
-                terminal.line("these ACLs exist already");
-            } else {
-                terminal.line("added:");
-                AclTable.lines(created).forEach(terminal::line);
-            }
+        List<AclBinding> created = admin().security().createAcls(bindings);
+        if (created.isEmpty()) {
+            terminal.line("these ACLs exist already");
+        } else {
+            terminal.line("added:");
+            AclTable.lines(created).forEach(terminal::line);
         }
-        return ExitCode.OK;
     }
 }

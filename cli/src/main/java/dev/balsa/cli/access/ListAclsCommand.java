@@ -1,14 +1,11 @@
 package dev.balsa.cli.access;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.AclBinding;
-import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -18,13 +15,7 @@ import picocli.CommandLine.Option;
         name = "list",
         description = "Lists ACLs.",
         footer = {"", "Examples:", "  balsa acl list", "  balsa acl list --principal User:alice"})
-final class ListAclsCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class ListAclsCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -35,19 +26,16 @@ final class ListAclsCommand implements Callable<Integer> {
     private @Nullable String principal;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            List<AclBinding> acls = admin.security().listAcls().stream()
-                    .filter(acl -> principal == null
-                            || acl.principal().equals(principal)
-                            || acl.principal().equals("User:*"))
-                    .toList();
-            if (format.isJson()) {
-                terminal.json(acls);
-            } else {
-                AclTable.lines(acls).forEach(terminal::line);
-            }
+    protected void run() throws IOException {
+        List<AclBinding> acls = admin().security().listAcls().stream()
+                .filter(acl -> principal == null
+                        || acl.principal().equals(principal)
+                        || acl.principal().equals("User:*"))
+                .toList();
+        if (format.isJson()) {
+            terminal.json(Json.camelCase(acls));
+        } else {
+            AclTable.lines(acls).forEach(terminal::line);
         }
-        return ExitCode.OK;
     }
 }

@@ -1,14 +1,11 @@
 package dev.balsa.cli.access;
 
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.AclBinding;
-import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -16,28 +13,18 @@ import picocli.CommandLine.Mixin;
         name = "remove",
         description = "Removes the ACLs that the same options would add, and ends the streams that relied on them.",
         footer = {"", "Example:", "  balsa acl remove --principal User:alice --producer --topic orders"})
-final class RemoveAclCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class RemoveAclCommand extends AdminCommand {
     @Mixin
     private AclOptions acls = new AclOptions();
 
     @Override
-    public Integer call() throws IOException {
+    protected void run() throws IOException {
         List<AclBinding> bindings = acls.bindings();
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            List<AclBinding> deleted = admin.security().deleteAcls(bindings);
-            if (deleted.isEmpty()) {
-                throw new CommandFailure(
-                        ExitCode.NOT_FOUND, "there is no such ACL, nothing was changed", "balsa acl list");
-            }
-            terminal.line("removed:");
-            AclTable.lines(deleted).forEach(terminal::line);
+        List<AclBinding> deleted = admin().security().deleteAcls(bindings);
+        if (deleted.isEmpty()) {
+            throw new CommandFailure(ExitCode.NOT_FOUND, "there is no such ACL, nothing was changed", "balsa acl list");
         }
-        return ExitCode.OK;
+        terminal.line("removed:");
+        AclTable.lines(deleted).forEach(terminal::line);
     }
 }

@@ -1,18 +1,14 @@
 package dev.balsa.cli.access;
 
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Terminal;
-import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.ClientQuota;
 import dev.balsa.common.config.ConfigType;
 import java.io.IOException;
 import java.util.OptionalLong;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -25,13 +21,7 @@ import picocli.CommandLine.Parameters;
             "  balsa quota set User:alice --produce-rate 5MiB",
             "  balsa quota set 'User:*' --fetch-rate 50MiB"
         })
-final class SetQuotaCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class SetQuotaCommand extends AdminCommand {
     @Parameters(
             paramLabel = "User:NAME",
             description = "The principal, or User:* for each principal that has no rate of its own.")
@@ -50,16 +40,13 @@ final class SetQuotaCommand implements Callable<Integer> {
     private @Nullable String fetchRate;
 
     @Override
-    public Integer call() throws IOException {
+    protected void run() throws IOException {
         if (produceRate == null && fetchRate == null) {
             throw new CommandFailure(ExitCode.USAGE, "no rate is given", "--produce-rate or --fetch-rate");
         }
         ClientQuota quota = new ClientQuota(principal, rate(produceRate), rate(fetchRate));
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            admin.security().setQuota(quota);
-            terminal.line("set the quota of " + principal);
-        }
-        return ExitCode.OK;
+        admin().security().setQuota(quota);
+        terminal.line("set the quota of " + principal);
     }
 
     private static OptionalLong rate(@Nullable String text) {

@@ -1,10 +1,8 @@
 package dev.balsa.cli.access;
 
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Terminal;
-import dev.balsa.client.admin.BalsaAdmin;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,10 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -26,14 +22,8 @@ import picocli.CommandLine.Parameters;
             "The password is never an argument: it is read from the terminal, a file or standard input."
         },
         footer = {"", "Examples:", "  balsa user set alice", "  balsa user set alice --new-password-file secret"})
-final class SetUserCommand implements Callable<Integer> {
+final class SetUserCommand extends AdminCommand {
     private static final int MAX_FILE_BYTES = 4 << 10;
-
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
 
     @Parameters(paramLabel = "NAME", description = "The user name, without the prefix User:.")
     private String name = "";
@@ -45,13 +35,10 @@ final class SetUserCommand implements Callable<Integer> {
     private @Nullable String file;
 
     @Override
-    public Integer call() throws IOException {
+    protected void run() throws IOException {
         String password = file == null ? prompt() : read(file);
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            admin.security().setUser(name, password);
-            terminal.line("set the password of " + name + ", whose principal is User:" + name);
-        }
-        return ExitCode.OK;
+        admin().security().setUser(name, password);
+        terminal.line("set the password of " + name + ", whose principal is User:" + name);
     }
 
     private static String read(String file) throws IOException {

@@ -1,20 +1,17 @@
 package dev.balsa.cli.cluster;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
 import dev.balsa.client.admin.DataDirectoryDescription;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -22,35 +19,29 @@ import picocli.CommandLine.Mixin;
         name = "disks",
         description = "Shows the state, corruption and write statistics of the data directories of all live brokers.",
         footer = {"", "Example:", "  balsa cluster disks"})
-final class DisksCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class DisksCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
     private record Disk(int broker, DataDirectoryDescription directory) {}
 
     @Override
-    public Integer call() throws IOException {
+    protected void run() throws IOException {
         List<Disk> disks = new ArrayList<>();
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            for (BrokerDescription broker : admin.describeCluster().brokers()) {
-                if (broker.alive()) {
-                    admin.listDataDirectories(broker.endpoint())
-                            .forEach(directory -> disks.add(new Disk(broker.id(), directory)));
-                }
+        BalsaAdmin admin = admin();
+        for (BrokerDescription broker : admin.describeCluster().brokers()) {
+            if (broker.alive()) {
+                admin.listDataDirectories(broker.endpoint())
+                        .forEach(directory -> disks.add(new Disk(broker.id(), directory)));
             }
         }
         if (format.isJson()) {
-            terminal.json(disks.stream().map(DisksCommand::document).toList());
+            terminal.json(disks.stream()
+                    .map(disk -> Json.object(Map.of("broker", disk.broker()), disk.directory()))
+                    .toList());
         } else {
             show(disks);
         }
-        return ExitCode.OK;
     }
 
     private void show(List<Disk> disks) {
@@ -86,25 +77,5 @@ final class DisksCommand implements Callable<Integer> {
 
     private static String mebibytes(long bytes) {
         return String.format(Locale.ROOT, "%.1f MiB", bytes / (double) (1 << 20));
-    }
-
-    private static Map<String, Object> document(Disk disk) {
-        DataDirectoryDescription directory = disk.directory();
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("broker", disk.broker());
-        document.put("path", directory.path());
-        document.put("state", directory.state());
-        document.put("replicas", directory.replicas());
-        document.put("corrupt_ranges", directory.corruptRanges());
-        document.put("syncs", directory.syncs());
-        document.put("sync_micros", directory.syncMicros());
-        document.put("journal_bytes", directory.journalBytes());
-        document.put("journal_body_bytes", directory.journalBodyBytes());
-        document.put("journal_fill", directory.journalFill());
-        document.put("checkpoints", directory.checkpoints());
-        document.put("scrubbed_bytes", directory.scrubbedBytes());
-        document.put("scrub_passes", directory.scrubPasses());
-        document.put("torn_write_cut", directory.tornWriteCut());
-        return document;
     }
 }

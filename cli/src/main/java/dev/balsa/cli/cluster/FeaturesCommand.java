@@ -1,31 +1,21 @@
 package dev.balsa.cli.cluster;
 
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ErrorMapper;
-import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Table;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.InvalidConfigurationException;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.FeatureDescription;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
         name = "features",
         description = "Shows the cluster's feature level, or raises it after an upgrade.",
         footer = {"", "Example:", "  balsa cluster features --upgrade"})
-final class FeaturesCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class FeaturesCommand extends AdminCommand {
     @Option(
             names = "--upgrade",
             description =
@@ -33,8 +23,9 @@ final class FeaturesCommand implements Callable<Integer> {
     private boolean upgrade;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
+    protected void run() throws IOException {
+        try {
+            BalsaAdmin admin = admin();
             FeatureDescription features = admin.maintenance().describeFeatures();
             if (upgrade) {
                 admin.maintenance()
@@ -48,7 +39,6 @@ final class FeaturesCommand implements Callable<Integer> {
             Table table = new Table("BROKER", "MIN LEVEL", "MAX LEVEL");
             features.brokers().forEach(broker -> table.row(broker.broker(), broker.min(), broker.max()));
             table.lines().forEach(terminal::line);
-            return ExitCode.OK;
         } catch (InvalidConfigurationException e) {
             CommandFailure failure = ErrorMapper.of(e);
             throw new CommandFailure(

@@ -1,10 +1,9 @@
 package dev.balsa.cli.cluster;
 
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Table;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.MaintenanceAdmin;
@@ -15,12 +14,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -30,15 +27,9 @@ import picocli.CommandLine.Option;
             "Acknowledged records may be lost. Without --execute, it only prints the plan."
         },
         footer = {"", "Examples:", "  balsa cluster recover", "  balsa cluster recover --execute --lost-brokers 2,3"})
-final class RecoverCommand implements Callable<Integer> {
+final class RecoverCommand extends AdminCommand {
     private static final long POLL_MS = 200;
     private static final long STALL_TIMEOUT_SECONDS = 60;
-
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
 
     @Option(names = "--execute", description = "Carry out the plan. Safe to repeat if it is interrupted.")
     private boolean execute;
@@ -52,17 +43,15 @@ final class RecoverCommand implements Callable<Integer> {
     private List<Integer> lostBrokers = new ArrayList<>();
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            RecoveryPlan plan = admin.maintenance().planRecovery();
-            print(plan);
-            if (execute) {
-                // Also with an empty plan: the last step of an interrupted recovery may not be durable yet.
-                execute(admin.maintenance(), plan);
-            } else if (!plan.complete()) {
-                printNextCommand(plan.unreachableBrokers());
-            }
-            return ExitCode.OK;
+    protected void run() throws IOException {
+        BalsaAdmin admin = admin();
+        RecoveryPlan plan = admin.maintenance().planRecovery();
+        print(plan);
+        if (execute) {
+            // Also with an empty plan: the last step of an interrupted recovery may not be durable yet.
+            execute(admin.maintenance(), plan);
+        } else if (!plan.complete()) {
+            printNextCommand(plan.unreachableBrokers());
         }
     }
 

@@ -1,7 +1,9 @@
 package dev.balsa.cli.cluster;
 
+import com.google.gson.JsonObject;
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
@@ -9,9 +11,7 @@ import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
 import dev.balsa.client.admin.ClusterDescription;
 import java.io.IOException;
-import java.util.LinkedHashMap;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -75,55 +75,10 @@ final class StatusCommand implements Callable<Integer> {
         return broker.corruptRanges() == 0 ? state : state + ", " + broker.corruptRanges() + " corrupt ranges";
     }
 
-    private static Map<String, Object> document(ClusterDescription cluster) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("cluster_id", cluster.clusterId());
-        document.put("controller_id", cluster.controller());
-        document.put("controller_epoch", cluster.controllerEpoch());
-        document.put("topics", cluster.topics());
-        document.put("partitions", cluster.partitions());
-        document.put(
-                "brokers",
-                cluster.brokers().stream().map(StatusCommand::document).toList());
-        document.put(
-                "leaderless", cluster.leaderless().stream().map(String::valueOf).toList());
-        document.put(
-                "under_replicated",
-                cluster.underReplicated().stream().map(String::valueOf).toList());
-        document.put("healthy", cluster.isHealthy());
-        document.put(
-                "problems",
-                cluster.problems().stream().map(StatusCommand::document).toList());
-        document.put(
-                "warnings",
-                cluster.warnings().stream().map(StatusCommand::document).toList());
-        return document;
-    }
-
-    private static Map<String, Object> document(ClusterDescription.Problem problem) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("kind", problem.kind());
-        document.put("broker", problem.broker());
-        document.put("message", problem.message());
-        return document;
-    }
-
-    private static Map<String, Object> document(BrokerDescription broker) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("id", broker.id());
-        document.put("alive", broker.alive());
-        document.put("endpoint", broker.endpoint());
-        document.put("state", broker.state());
-        document.put("rack", broker.rack());
-        document.put("peer_endpoint", broker.peerEndpoint());
-        document.put("incarnation", broker.incarnation());
-        document.put("controller_voter", broker.controllerVoter());
-        document.put("leaders", broker.leaders());
-        document.put("replicas", broker.replicas());
-        document.put("disk", broker.disk());
-        document.put("corrupt_ranges", broker.corruptRanges());
-        document.put("repaired_ranges", broker.repairedRanges());
-        document.put("last_contact_ms", broker.lastContactMs());
+    static JsonObject document(ClusterDescription cluster) {
+        JsonObject document = Json.object(cluster);
+        document.add("controller_id", document.remove("controller"));
+        document.addProperty("healthy", cluster.isHealthy());
         return document;
     }
 }

@@ -1,13 +1,8 @@
 package dev.balsa.cli.group;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Terminal;
-import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.cli.AdminCommand;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -15,13 +10,7 @@ import picocli.CommandLine.Parameters;
         name = "delete",
         description = "Deletes a group and its committed offsets. The group must have no members.",
         footer = {"", "Example:", "  balsa group delete billing --yes"})
-final class DeleteCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class DeleteCommand extends AdminCommand {
     @Parameters(paramLabel = "GROUP", description = "Name of the group.")
     private String group = "";
 
@@ -29,14 +18,11 @@ final class DeleteCommand implements Callable<Integer> {
     private boolean yes;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            if (!yes) {
-                terminal.confirm("Delete group " + group + " and its committed offsets?", "--yes");
-            }
-            admin.groups().delete(group);
-            terminal.line("deleted " + group);
+    protected void run() throws IOException {
+        if (!yes) {
+            terminal.confirm("Delete group " + group + " and its committed offsets?", "--yes");
         }
-        return ExitCode.OK;
+        admin().groups().delete(group);
+        terminal.line("deleted " + group);
     }
 }

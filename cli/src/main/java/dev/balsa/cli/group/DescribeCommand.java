@@ -1,12 +1,8 @@
 package dev.balsa.cli.group;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.OutputFormat;
-import dev.balsa.cli.Terminal;
-import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -16,13 +12,7 @@ import picocli.CommandLine.Parameters;
         name = "describe",
         description = "Shows the members of a group and their assigned partitions.",
         footer = {"", "Examples:", "  balsa group describe billing", "  balsa group describe billing --history"})
-final class DescribeCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class DescribeCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -33,10 +23,7 @@ final class DescribeCommand implements Callable<Integer> {
     private boolean history;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            GroupView.show(admin.groups().describe(group, history), history, terminal, format);
-        }
-        return ExitCode.OK;
+    protected void run() throws IOException {
+        GroupView.show(admin().groups().describe(group, history), history, terminal, format);
     }
 }

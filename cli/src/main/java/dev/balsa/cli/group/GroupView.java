@@ -23,7 +23,7 @@ final class GroupView {
 
     static void show(GroupDescription group, boolean withHistory, Terminal terminal, OutputFormat format) {
         if (format.isJson()) {
-            terminal.json(document(group));
+            terminal.json(group);
             return;
         }
         terminal.line("group " + group.name() + ", " + group.state() + ", epoch " + group.epoch() + ", assignor "
@@ -112,65 +112,5 @@ final class GroupView {
         List<String> topics = new ArrayList<>();
         byTopic.forEach((topic, numbers) -> topics.add(topic + ":" + String.join(",", numbers)));
         return String.join(" ", topics);
-    }
-
-    private static Map<String, Object> document(GroupDescription group) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("name", group.name());
-        document.put("state", group.state());
-        document.put("epoch", group.epoch());
-        document.put("assignor", group.assignor());
-        document.put("protocol_type", group.protocolType());
-        document.put("coordinator", group.coordinator());
-        document.put(
-                "members", group.members().stream().map(GroupView::document).toList());
-        document.put(
-                "history", group.history().stream().map(GroupView::document).toList());
-        return document;
-    }
-
-    private static Map<String, Object> document(Member member) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("member_id", member.memberId());
-        document.put("instance_id", member.instanceId());
-        document.put("client_id", member.clientId());
-        document.put("client_host", member.clientHost());
-        document.put("epoch", member.epoch());
-        document.put("topics", member.topics());
-        document.put("topic_pattern", member.topicPattern());
-        document.put("assigned", names(member.assigned()));
-        document.put("revoking", names(member.revoking()));
-        document.put("awaited", names(member.awaited()));
-        document.put("away", member.away());
-        document.put("last_heartbeat_ms", member.lastHeartbeatMs());
-        return document;
-    }
-
-    private static List<String> names(List<TopicPartition> partitions) {
-        return partitions.stream().map(TopicPartition::toString).toList();
-    }
-
-    private static Map<String, Object> document(Rebalance rebalance) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("epoch", rebalance.epoch());
-        document.put("started_at_ms", rebalance.startedAtMs());
-        rebalance.completedAtMs().ifPresent(atMs -> document.put("completed_at_ms", atMs));
-        document.put("members", rebalance.members());
-        document.put("partitions", rebalance.partitions());
-        document.put("moved_partitions", rebalance.movedPartitions());
-        document.put("more_events", rebalance.moreEvents());
-        List<Map<String, Object>> events = new ArrayList<>();
-        for (Event event : rebalance.events()) {
-            Map<String, Object> one = new LinkedHashMap<>();
-            one.put("cause", event.cause());
-            one.put("member_id", event.memberId());
-            one.put("instance_id", event.instanceId());
-            one.put("client_id", event.clientId());
-            one.put("client_host", event.clientHost());
-            one.put("detail", event.detail());
-            events.add(one);
-        }
-        document.put("events", events);
-        return document;
     }
 }

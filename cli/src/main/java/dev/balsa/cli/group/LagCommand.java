@@ -1,10 +1,11 @@
 package dev.balsa.cli.group;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.TopicPartition;
@@ -16,7 +17,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -29,13 +29,7 @@ import picocli.CommandLine.Parameters;
             "The lag in seconds is the age of the oldest unconsumed record."
         },
         footer = {"", "Example:", "  balsa group lag billing"})
-final class LagCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class LagCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -46,20 +40,17 @@ final class LagCommand implements Callable<Integer> {
     private List<String> topics = List.of();
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            GroupLag lag = admin.groups().lag(group, topics);
-            Map<TopicPartition, Long> stable = openTransactions(admin, lag);
-            if (format.isJson()) {
-                terminal.json(document(lag, stable));
-            } else {
-                show(lag);
-                stable.forEach(
-                        (partition, offset) -> terminal.line(partition + ": read_committed consumers wait at offset "
-                                + offset + " for an open transaction; see balsa transaction list"));
-            }
+    protected void run() throws IOException {
+        BalsaAdmin admin = admin();
+        GroupLag lag = admin.groups().lag(group, topics);
+        Map<TopicPartition, Long> stable = openTransactions(admin, lag);
+        if (format.isJson()) {
+            terminal.json(document(lag, stable));
+        } else {
+            show(lag);
+            stable.forEach((partition, offset) -> terminal.line(partition + ": read_committed consumers wait at offset "
+                    + offset + " for an open transaction; see balsa transaction list"));
         }
-        return ExitCode.OK;
     }
 
     /** Returns the last stable offsets of the lagging partitions in which a transaction is open. */
@@ -109,34 +100,18 @@ final class LagCommand implements Callable<Integer> {
         return String.format(Locale.ROOT, "%.1f", ms / 1_000.0);
     }
 
-    private static Map<String, Object> document(GroupLag lag, Map<TopicPartition, Long> stable) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("group", lag.group());
-        document.put("as_of_ms", lag.asOfMs());
-        document.put("lag_records", lag.lagRecords());
-        document.put("lag_ms", lag.lagMs());
-        document.put("uncounted_partitions", lag.uncounted());
-        document.put(
-                "partitions",
-                lag.partitions().stream()
-                        .map(one -> {
-                            Map<String, Object> row = new LinkedHashMap<>();
-                            row.put("topic", one.partition().topic());
-                            row.put("partition", one.partition().partition());
-                            one.committedOffset().ifPresent(offset -> row.put("committed_offset", offset));
-                            row.put("log_start_offset", one.logStartOffset());
-                            row.put("high_watermark", one.highWatermark());
-                            if (stable.containsKey(one.partition())) {
-                                row.put("last_stable_offset", stable.get(one.partition()));
-                            }
-                            row.put("lag_records", one.lagRecords());
-                            row.put("lag_ms", one.lagMs());
-                            row.put("member_id", one.memberId());
-                            row.put("client_id", one.clientId());
-                            row.put("problem", one.problem());
-                            return row;
-                        })
-                        .toList());
+    static JsonObject document(GroupLag lag, Map<TopicPartition, Long> stable) {
+        JsonArray partitions = new JsonArray();
+        for (GroupLag.Partition one : lag.partitions()) {
+            JsonObject row = Json.object(Json.fields(one.partition()), one);
+            if (stable.containsKey(one.partition())) {
+                row.addProperty("last_stable_offset", stable.get(one.partition()));
+            }
+            partitions.add(row);
+        }
+        JsonObject document = Json.object(lag);
+        document.add("uncounted_partitions", document.remove("uncounted"));
+        document.add("partitions", partitions);
         return document;
     }
 }

@@ -1,21 +1,18 @@
 package dev.balsa.cli.group;
 
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.OffsetChange;
 import dev.balsa.client.admin.OffsetTarget;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -34,13 +31,7 @@ import picocli.CommandLine.Parameters;
             "  balsa group reset-offsets billing --topic logs --to 2026-01-31T10:00:00Z --yes",
             "  balsa group reset-offsets billing --topic logs:3 --to=-100 --yes"
         })
-final class ResetOffsetsCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class ResetOffsetsCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -68,7 +59,7 @@ final class ResetOffsetsCommand implements Callable<Integer> {
     private boolean yes;
 
     @Override
-    public Integer call() throws IOException {
+    protected void run() throws IOException {
         OffsetTarget target = OffsetTargetParser.parse(to);
         List<String> names = new ArrayList<>();
         List<TopicPartition> partitions = new ArrayList<>();
@@ -81,17 +72,15 @@ final class ResetOffsetsCommand implements Callable<Integer> {
                         new TopicPartition(topic.substring(0, colon), number(topic, topic.substring(colon + 1))));
             }
         }
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            if (!dryRun && !yes) {
-                show(admin.groups().resetOffsets(group, names, partitions, target, true));
-                terminal.confirm("Apply these offsets to group " + group + "?", "--yes");
-            }
-            show(admin.groups().resetOffsets(group, names, partitions, target, dryRun));
-            if (!format.isJson()) {
-                terminal.line(dryRun ? "nothing was changed" : "done");
-            }
+        BalsaAdmin admin = admin();
+        if (!dryRun && !yes) {
+            show(admin.groups().resetOffsets(group, names, partitions, target, true));
+            terminal.confirm("Apply these offsets to group " + group + "?", "--yes");
         }
-        return ExitCode.OK;
+        show(admin.groups().resetOffsets(group, names, partitions, target, dryRun));
+        if (!format.isJson()) {
+            terminal.line(dryRun ? "nothing was changed" : "done");
+        }
     }
 
     private static int number(String topic, String text) {
@@ -107,7 +96,9 @@ final class ResetOffsetsCommand implements Callable<Integer> {
 
     private void show(List<OffsetChange> changes) {
         if (format.isJson()) {
-            terminal.json(changes.stream().map(ResetOffsetsCommand::document).toList());
+            terminal.json(changes.stream()
+                    .map(change -> Json.object(Json.fields(change.partition()), change))
+                    .toList());
             return;
         }
         Table table = new Table("PARTITION", "COMMITTED", "NEW", "START", "END", "PROBLEM");
@@ -119,17 +110,5 @@ final class ResetOffsetsCommand implements Callable<Integer> {
                 change.highWatermark(),
                 change.problem()));
         table.lines().forEach(terminal::line);
-    }
-
-    private static Map<String, Object> document(OffsetChange change) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("topic", change.partition().topic());
-        document.put("partition", change.partition().partition());
-        change.oldOffset().ifPresent(offset -> document.put("old_offset", offset));
-        document.put("new_offset", change.newOffset());
-        document.put("log_start_offset", change.logStartOffset());
-        document.put("high_watermark", change.highWatermark());
-        document.put("problem", change.problem());
-        return document;
     }
 }

@@ -1,11 +1,8 @@
 package dev.balsa.cli.membership;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Terminal;
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -14,14 +11,7 @@ import picocli.CommandLine.Parameters;
         name = "add",
         description = {"Makes a running broker a controller. It votes once it has caught up."},
         footer = {"", "Example:", "  balsa controller add 4"})
-final class AddControllerCommand implements Callable<Integer> {
-
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class AddControllerCommand extends AdminCommand {
     @Mixin
     private ControllerChange change = new ControllerChange();
 
@@ -29,11 +19,9 @@ final class AddControllerCommand implements Callable<Integer> {
     private int broker;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            admin.membership().addController(broker);
-            change.await(admin, terminal);
-        }
-        return ExitCode.OK;
+    protected void run() throws IOException {
+        BalsaAdmin admin = admin();
+        admin.membership().addController(broker);
+        change.await(admin, terminal);
     }
 }

@@ -1,15 +1,13 @@
 package dev.balsa.cli.membership;
 
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.OutputFormat;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,14 +25,7 @@ import picocli.CommandLine.Parameters;
             "  balsa broker decommission 4 --dry-run",
             "  balsa broker decommission 4 --throttle 50MiB"
         })
-final class DecommissionCommand implements Callable<Integer> {
-
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class DecommissionCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -45,23 +36,21 @@ final class DecommissionCommand implements Callable<Integer> {
     private int broker;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            if (moves.run(
-                    admin,
-                    terminal,
-                    format,
-                    options -> admin.membership().decommission(broker, options),
-                    status -> !status.decommissioning().contains(broker))) {
-                awaitRemoval(admin);
-                if (format.isJson()) {
-                    MembershipView.showStatus(admin.membership().describe(false), terminal, format);
-                } else {
-                    terminal.line("broker " + broker + " is decommissioned");
-                }
+    protected void run() throws IOException {
+        BalsaAdmin admin = admin();
+        if (moves.run(
+                admin,
+                terminal,
+                format,
+                options -> admin.membership().decommission(broker, options),
+                status -> !status.decommissioning().contains(broker))) {
+            awaitRemoval(admin);
+            if (format.isJson()) {
+                MembershipView.showStatus(admin.membership().describe(false), terminal, format);
+            } else {
+                terminal.line("broker " + broker + " is decommissioned");
             }
         }
-        return ExitCode.OK;
     }
 
     /** The broker that responds may learn of the removal a moment after the controller. */

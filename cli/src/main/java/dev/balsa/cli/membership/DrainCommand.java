@@ -1,13 +1,10 @@
 package dev.balsa.cli.membership;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Terminal;
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
 import dev.balsa.client.admin.ClusterDescription;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Command;
@@ -22,16 +19,9 @@ import picocli.CommandLine.Parameters;
             "The drain lasts until balsa broker undrain, also across restarts."
         },
         footer = {"", "Example:", "  balsa broker drain 2"})
-final class DrainCommand implements Callable<Integer> {
-
+final class DrainCommand extends AdminCommand {
     /** Long enough for every leader that has a successor to hand over. */
     private static final long FORCED_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
 
     @Mixin
     private Waiting waiting = new Waiting();
@@ -46,17 +36,15 @@ final class DrainCommand implements Callable<Integer> {
     private boolean force;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            admin.membership().drain(broker, force);
-            long startNanos = System.nanoTime();
-            BooleanSupplier isDrained =
-                    () -> leaderships(admin) == 0 || (force && System.nanoTime() - startNanos > FORCED_WAIT_NANOS);
-            if (waiting.until(isDrained, () -> describe(admin), terminal)) {
-                terminal.line(describe(admin) + "; it is drained until balsa broker undrain " + broker);
-            }
+    protected void run() throws IOException {
+        BalsaAdmin admin = admin();
+        admin.membership().drain(broker, force);
+        long startNanos = System.nanoTime();
+        BooleanSupplier isDrained =
+                () -> leaderships(admin) == 0 || (force && System.nanoTime() - startNanos > FORCED_WAIT_NANOS);
+        if (waiting.until(isDrained, () -> describe(admin), terminal)) {
+            terminal.line(describe(admin) + "; it is drained until balsa broker undrain " + broker);
         }
-        return ExitCode.OK;
     }
 
     private String describe(BalsaAdmin admin) {

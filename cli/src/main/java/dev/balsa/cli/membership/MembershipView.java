@@ -4,20 +4,17 @@ import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.MembershipDescription;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.stream.Collectors;
 
 /** Prints membership goals and moves. */
 final class MembershipView {
-
     private MembershipView() {}
 
     static void showStatus(MembershipDescription status, Terminal terminal, OutputFormat format) {
         if (format.isJson()) {
-            terminal.json(document(status));
+            terminal.json(status);
             return;
         }
         terminal.line("controllers " + status.controllerVoters()
@@ -38,7 +35,7 @@ final class MembershipView {
 
     static void showPlan(MembershipDescription plan, Terminal terminal, OutputFormat format) {
         if (format.isJson()) {
-            terminal.json(document(plan));
+            terminal.json(plan);
             return;
         }
         showMoves(plan, terminal);
@@ -92,31 +89,5 @@ final class MembershipView {
 
     private static String ids(List<Integer> brokers) {
         return brokers.stream().map(String::valueOf).collect(Collectors.joining(","));
-    }
-
-    private static Map<String, Object> document(MembershipDescription status) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("controllers", status.controllers());
-        document.put("controller_voters", status.controllerVoters());
-        document.put("drained", status.drained());
-        document.put("decommissioning", status.decommissioning());
-        document.put("down", status.down());
-        document.put("rebalancing", status.rebalancing());
-        document.put("replication_factors", status.replicationFactors());
-        document.put("throttle_bytes_per_second", status.throttleBytesPerSecond());
-        document.put("remaining_moves", status.remainingMoves());
-        document.put(
-                "moves", status.moves().stream().map(MembershipView::document).toList());
-        return document;
-    }
-
-    private static Map<String, Object> document(MembershipDescription.Move move) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("partition", move.partition().toString());
-        document.put("from", move.from());
-        document.put("to", move.to());
-        document.put("started", move.started());
-        document.put("percent_copied", move.percentCopied());
-        return document;
     }
 }

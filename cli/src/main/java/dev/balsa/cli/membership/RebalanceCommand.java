@@ -1,15 +1,13 @@
 package dev.balsa.cli.membership;
 
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.MembershipDescription;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -27,14 +25,7 @@ import picocli.CommandLine.Option;
             "  balsa cluster rebalance --throttle 50MiB",
             "  balsa cluster rebalance --status"
         })
-public final class RebalanceCommand implements Callable<Integer> {
-
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+public final class RebalanceCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -53,23 +44,21 @@ public final class RebalanceCommand implements Callable<Integer> {
     private boolean cancel;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            if ((status && cancel) || ((status || cancel) && moves.isRequested())) {
-                throw new CommandFailure(
-                        ExitCode.USAGE,
-                        "--status and --cancel cannot be combined with each other, --dry-run or --throttle",
-                        "balsa cluster rebalance --help");
-            }
-            if (status) {
-                MembershipView.showStatus(admin.membership().describe(true), terminal, format);
-            } else if (cancel) {
-                showCancelled(admin.membership().cancelMoves());
-            } else if (moves.run(admin, terminal, format, admin.membership()::rebalance, now -> !now.rebalancing())) {
-                showResult(admin);
-            }
+    protected void run() throws IOException {
+        BalsaAdmin admin = admin();
+        if ((status && cancel) || ((status || cancel) && moves.isRequested())) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--status and --cancel cannot be combined with each other, --dry-run or --throttle",
+                    "balsa cluster rebalance --help");
         }
-        return ExitCode.OK;
+        if (status) {
+            MembershipView.showStatus(admin.membership().describe(true), terminal, format);
+        } else if (cancel) {
+            showCancelled(admin.membership().cancelMoves());
+        } else if (moves.run(admin, terminal, format, admin.membership()::rebalance, now -> !now.rebalancing())) {
+            showResult(admin);
+        }
     }
 
     private void showCancelled(MembershipDescription remaining) {

@@ -1,17 +1,15 @@
 package dev.balsa.cli.membership;
 
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.OutputFormat;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
@@ -26,14 +24,7 @@ import picocli.CommandLine.Parameters;
             "Exits with 0 if so, and otherwise lists the partitions and exits with 4."
         },
         footer = {"", "Examples:", "  balsa broker safe-to-stop 2", "  balsa broker safe-to-stop 2 5 --wait 300"})
-final class SafeToStopCommand implements Callable<Integer> {
-
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class SafeToStopCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -48,26 +39,23 @@ final class SafeToStopCommand implements Callable<Integer> {
     private int waitSeconds;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            List<String> atRisk = check(admin).stream().map(String::valueOf).toList();
-            String subject = brokers.size() == 1 ? "broker " + brokers.getFirst() : "brokers " + brokers;
-            if (format.isJson()) {
-                terminal.json(new TreeMap<>(Map.of("safe", atRisk.isEmpty(), "at_risk", atRisk)));
-            } else if (atRisk.isEmpty()) {
-                terminal.line("safe to stop " + subject);
-            } else {
-                atRisk.forEach(terminal::line);
-            }
-            if (!atRisk.isEmpty()) {
-                throw new CommandFailure(
-                        ExitCode.CONFLICT,
-                        "stopping " + subject + " would cost the quorum of " + atRisk.size() + " partitions, such as "
-                                + atRisk.getFirst(),
-                        "balsa cluster health for replicas that are down or behind; a replication factor below 3 never survives a stop");
-            }
+    protected void run() throws IOException {
+        List<String> atRisk = check(admin()).stream().map(String::valueOf).toList();
+        String subject = brokers.size() == 1 ? "broker " + brokers.getFirst() : "brokers " + brokers;
+        if (format.isJson()) {
+            terminal.json(new TreeMap<>(Map.of("safe", atRisk.isEmpty(), "at_risk", atRisk)));
+        } else if (atRisk.isEmpty()) {
+            terminal.line("safe to stop " + subject);
+        } else {
+            atRisk.forEach(terminal::line);
         }
-        return ExitCode.OK;
+        if (!atRisk.isEmpty()) {
+            throw new CommandFailure(
+                    ExitCode.CONFLICT,
+                    "stopping " + subject + " would cost the quorum of " + atRisk.size() + " partitions, such as "
+                            + atRisk.getFirst(),
+                    "balsa cluster health for replicas that are down or behind; a replication factor below 3 never survives a stop");
+        }
     }
 
     private List<TopicPartition> check(BalsaAdmin admin) {

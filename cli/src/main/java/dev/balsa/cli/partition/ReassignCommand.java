@@ -1,16 +1,14 @@
 package dev.balsa.cli.partition;
 
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.PartitionDescription;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
@@ -24,14 +22,8 @@ import picocli.CommandLine.Option;
             "The old replicas are kept until all new ones have caught up and become voters."
         },
         footer = {"", "Example:", "  balsa partition reassign logs 0 --replicas 2,3,4"})
-final class ReassignCommand implements Callable<Integer> {
+final class ReassignCommand extends AdminCommand {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
 
     @Mixin
     private PartitionName partition = new PartitionName();
@@ -58,19 +50,17 @@ final class ReassignCommand implements Callable<Integer> {
     private int timeoutSeconds;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            TopicPartition name = partition.get();
-            PartitionDescription accepted = admin.reassignPartition(name, replicas);
-            if (noWait || accepted.targetReplicas().isEmpty()) {
-                terminal.line(name + " is on brokers " + accepted.replicas()
-                        + (accepted.targetReplicas().isEmpty() ? "" : " and is being reassigned to " + replicas));
-                return ExitCode.OK;
-            }
-            await(admin, name);
-            terminal.line(name + " is on brokers " + replicas);
+    protected void run() throws IOException {
+        BalsaAdmin admin = admin();
+        TopicPartition name = partition.get();
+        PartitionDescription accepted = admin.reassignPartition(name, replicas);
+        if (noWait || accepted.targetReplicas().isEmpty()) {
+            terminal.line(name + " is on brokers " + accepted.replicas()
+                    + (accepted.targetReplicas().isEmpty() ? "" : " and is being reassigned to " + replicas));
+            return ExitCode.OK;
         }
-        return ExitCode.OK;
+        await(admin, name);
+        terminal.line(name + " is on brokers " + replicas);
     }
 
     private void await(BalsaAdmin admin, TopicPartition name) {

@@ -1,12 +1,8 @@
 package dev.balsa.cli.topic;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.OutputFormat;
-import dev.balsa.cli.Terminal;
-import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -17,13 +13,7 @@ import picocli.CommandLine.Parameters;
         description = "Increases the number of partitions. This is irreversible and may map keys to different "
                 + "partitions.",
         footer = {"", "Example:", "  balsa topic add-partitions logs --partitions 12"})
-final class AddPartitionsCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class AddPartitionsCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -38,10 +28,7 @@ final class AddPartitionsCommand implements Callable<Integer> {
     private int partitions;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            TopicView.show(admin.addPartitions(topic, partitions), terminal, format);
-        }
-        return ExitCode.OK;
+    protected void run() throws IOException {
+        TopicView.show(admin().addPartitions(topic, partitions), terminal, format);
     }
 }

@@ -1,17 +1,15 @@
 package dev.balsa.cli.topic;
 
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.OutputFormat;
-import dev.balsa.cli.Terminal;
 import dev.balsa.cli.membership.Moves;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.TopicDescription;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,13 +26,7 @@ import picocli.CommandLine.Parameters;
             "  balsa topic alter logs --delete-config retention.ms",
             "  balsa topic alter logs --replication-factor 5 --throttle 50MiB"
         })
-final class AlterCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class AlterCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -65,9 +57,10 @@ final class AlterCommand implements Callable<Integer> {
     private Moves moves = new Moves();
 
     @Override
-    public Integer call() throws IOException {
+    protected void run() throws IOException {
         if (replicationFactor != null) {
-            return resize(replicationFactor);
+            resize(replicationFactor);
+            return;
         }
         if (moves.isRequested()) {
             throw new CommandFailure(
@@ -81,13 +74,10 @@ final class AlterCommand implements Callable<Integer> {
                     "no changes specified",
                     "--config KEY=VALUE, --delete-config KEY or --replication-factor N");
         }
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            TopicView.show(admin.alterTopic(topic, configs, deleted), terminal, format);
-        }
-        return ExitCode.OK;
+        TopicView.show(admin().alterTopic(topic, configs, deleted), terminal, format);
     }
 
-    private int resize(int factor) throws IOException {
+    private void resize(int factor) throws IOException {
         if (!configs.isEmpty() || !deleted.isEmpty()) {
             throw new CommandFailure(
                     ExitCode.USAGE, "options and the replication factor cannot change together", "two commands");
@@ -95,24 +85,22 @@ final class AlterCommand implements Callable<Integer> {
         if (factor == 1 || factor == 2) {
             terminal.progress("warning: with replication factor " + factor + ", the loss of one broker stops writes");
         }
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            if (moves.run(
-                    admin,
-                    terminal,
-                    format,
-                    options -> admin.membership().changeReplicationFactor(topic, factor, options),
-                    status -> !status.replicationFactors().containsKey(topic))) {
-                TopicDescription changed = admin.describeTopic(topic);
-                if (changed.partitions().stream()
-                        .anyMatch(partition -> partition.replicas().size() != factor)) {
-                    throw new CommandFailure(
-                            ExitCode.CONFLICT,
-                            "the change was cancelled or replaced by another",
-                            "balsa topic describe " + topic);
-                }
-                TopicView.show(changed, terminal, format);
+        BalsaAdmin admin = admin();
+        if (moves.run(
+                admin,
+                terminal,
+                format,
+                options -> admin.membership().changeReplicationFactor(topic, factor, options),
+                status -> !status.replicationFactors().containsKey(topic))) {
+            TopicDescription changed = admin.describeTopic(topic);
+            if (changed.partitions().stream()
+                    .anyMatch(partition -> partition.replicas().size() != factor)) {
+                throw new CommandFailure(
+                        ExitCode.CONFLICT,
+                        "the change was cancelled or replaced by another",
+                        "balsa topic describe " + topic);
             }
+            TopicView.show(changed, terminal, format);
         }
-        return ExitCode.OK;
     }
 }

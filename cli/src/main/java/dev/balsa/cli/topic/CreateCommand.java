@@ -1,15 +1,11 @@
 package dev.balsa.cli.topic;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.OutputFormat;
-import dev.balsa.cli.Terminal;
-import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.NewTopic;
 import dev.balsa.client.admin.TopicDescription;
 import java.io.IOException;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -24,13 +20,7 @@ import picocli.CommandLine.Parameters;
             "  balsa topic create logs --partitions 6 --replication-factor 3",
             "  balsa topic create logs --config retention.ms=86400000 --config retention.bytes=10GiB"
         })
-final class CreateCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class CreateCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -57,12 +47,9 @@ final class CreateCommand implements Callable<Integer> {
     private Map<String, String> configs = Map.of();
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            TopicDescription created = admin.createTopic(new NewTopic(topic, partitions, replicationFactor, configs));
-            terminal.progress("created " + created.name());
-            TopicView.show(created, terminal, format);
-        }
-        return ExitCode.OK;
+    protected void run() throws IOException {
+        TopicDescription created = admin().createTopic(new NewTopic(topic, partitions, replicationFactor, configs));
+        terminal.progress("created " + created.name());
+        TopicView.show(created, terminal, format);
     }
 }

@@ -1,13 +1,8 @@
 package dev.balsa.cli.topic;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Terminal;
-import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.cli.AdminCommand;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -15,13 +10,7 @@ import picocli.CommandLine.Parameters;
         name = "delete",
         description = "Deletes a topic and all its records.",
         footer = {"", "Example:", "  balsa topic delete logs --yes"})
-final class DeleteCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class DeleteCommand extends AdminCommand {
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic.")
     private String topic = "";
 
@@ -29,14 +18,11 @@ final class DeleteCommand implements Callable<Integer> {
     private boolean yes;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            if (!yes) {
-                terminal.confirm("Delete topic " + topic + " and all its records?", "--yes");
-            }
-            admin.deleteTopic(topic);
-            terminal.line("deleted " + topic);
+    protected void run() throws IOException {
+        if (!yes) {
+            terminal.confirm("Delete topic " + topic + " and all its records?", "--yes");
         }
-        return ExitCode.OK;
+        admin().deleteTopic(topic);
+        terminal.line("deleted " + topic);
     }
 }

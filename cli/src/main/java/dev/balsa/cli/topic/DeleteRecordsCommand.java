@@ -1,11 +1,10 @@
 package dev.balsa.cli.topic;
 
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.PartitionDescription;
@@ -13,7 +12,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -28,14 +26,8 @@ import picocli.CommandLine.Parameters;
             "  balsa topic delete-records logs --partition 0 --before 1000",
             "  balsa topic delete-records logs --before latest --yes"
         })
-final class DeleteRecordsCommand implements Callable<Integer> {
+final class DeleteRecordsCommand extends AdminCommand {
     private static final String LATEST = "latest";
-
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
 
     @Mixin
     private OutputFormat format = new OutputFormat();
@@ -60,30 +52,27 @@ final class DeleteRecordsCommand implements Callable<Integer> {
     private boolean yes;
 
     @Override
-    public Integer call() throws IOException {
+    protected void run() throws IOException {
         long beforeOffset = offset(before);
         if (partitions.isEmpty() && beforeOffset != -1) {
             throw new CommandFailure(
                     ExitCode.USAGE, "a numeric --before requires --partition", "--partition N, or --before latest");
         }
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            List<Integer> chosen = partitions.isEmpty()
-                    ? admin.describeTopic(topic).partitions().stream()
-                            .map(PartitionDescription::partition)
-                            .toList()
-                    : partitions;
-            if (!yes) {
-                terminal.confirm(
-                        "Delete the records of " + topic + ", partitions " + chosen + ", before " + before + "?",
-                        "--yes");
-            }
-            Map<Integer, Long> starts = new TreeMap<>();
-            for (int partition : chosen) {
-                starts.put(partition, admin.deleteRecords(new TopicPartition(topic, partition), beforeOffset));
-            }
-            show(starts);
+        BalsaAdmin admin = admin();
+        List<Integer> chosen = partitions.isEmpty()
+                ? admin.describeTopic(topic).partitions().stream()
+                        .map(PartitionDescription::partition)
+                        .toList()
+                : partitions;
+        if (!yes) {
+            terminal.confirm(
+                    "Delete the records of " + topic + ", partitions " + chosen + ", before " + before + "?", "--yes");
         }
-        return ExitCode.OK;
+        Map<Integer, Long> starts = new TreeMap<>();
+        for (int partition : chosen) {
+            starts.put(partition, admin.deleteRecords(new TopicPartition(topic, partition), beforeOffset));
+        }
+        show(starts);
     }
 
     private void show(Map<Integer, Long> starts) {

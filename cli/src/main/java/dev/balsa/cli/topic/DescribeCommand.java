@@ -1,15 +1,12 @@
 package dev.balsa.cli.topic;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.OutputFormat;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.ReplicationDescription;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -18,13 +15,7 @@ import picocli.CommandLine.Parameters;
         name = "describe",
         description = "Shows a topic's options and each partition's leader, in-sync replicas and offsets.",
         footer = {"", "Example:", "  balsa topic describe logs"})
-final class DescribeCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class DescribeCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -32,13 +23,11 @@ final class DescribeCommand implements Callable<Integer> {
     private String topic = "";
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            // In this order: the first call waits until its broker has the newest metadata of all reachable brokers.
-            List<ReplicationDescription> replication = replication(admin);
-            TopicView.show(admin.describeTopicFromAnyBroker(topic), replication, terminal, format);
-        }
-        return ExitCode.OK;
+    protected void run() throws IOException {
+        BalsaAdmin admin = admin();
+        // In this order: the first call waits until its broker has the newest metadata of all reachable brokers.
+        List<ReplicationDescription> replication = replication(admin);
+        TopicView.show(admin.describeTopicFromAnyBroker(topic), replication, terminal, format);
     }
 
     private List<ReplicationDescription> replication(BalsaAdmin admin) {

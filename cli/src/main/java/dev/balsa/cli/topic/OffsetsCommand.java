@@ -1,10 +1,8 @@
 package dev.balsa.cli.topic;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
-import dev.balsa.cli.Terminal;
 import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -16,7 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -32,13 +30,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Examples:", "  balsa topic offsets logs", "  balsa topic offsets logs --at 2026-03-01T00:00:00Z"
         })
-final class OffsetsCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class OffsetsCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -51,22 +43,21 @@ final class OffsetsCommand implements Callable<Integer> {
             description = "Also show the offset of the first record at or after this time.")
     private @Nullable Instant at;
 
-    private record Row(int partition, long earliest, long latest, long stable, long atTime) {}
+    /** @param atTime empty without {@code --at}; -1 if there is no such record */
+    private record Row(int partition, long earliest, long latest, long lastStable, OptionalLong atTime) {}
 
     @Override
-    public Integer call() throws IOException {
+    protected void run() throws IOException {
         List<Row> rows = new ArrayList<>();
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            for (PartitionDescription description : admin.describeTopic(topic).partitions()) {
-                rows.add(row(admin, new TopicPartition(topic, description.partition())));
-            }
+        BalsaAdmin admin = admin();
+        for (PartitionDescription description : admin.describeTopic(topic).partitions()) {
+            rows.add(row(admin, new TopicPartition(topic, description.partition())));
         }
         if (format.isJson()) {
-            terminal.json(rows.stream().map(this::document).toList());
+            terminal.json(rows);
         } else {
             table(rows).lines().forEach(terminal::line);
         }
-        return ExitCode.OK;
     }
 
     private Table table(List<Row> rows) {
@@ -74,11 +65,15 @@ final class OffsetsCommand implements Callable<Integer> {
         columns.put("PARTITION", Row::partition);
         columns.put("OLDEST", Row::earliest);
         columns.put("NEXT", Row::latest);
-        if (rows.stream().anyMatch(row -> row.stable() < row.latest())) {
-            columns.put("LAST STABLE", Row::stable);
+        if (rows.stream().anyMatch(row -> row.lastStable() < row.latest())) {
+            columns.put("LAST STABLE", Row::lastStable);
         }
         if (at != null) {
-            columns.put("AT TIME", row -> row.atTime() < 0 ? "none" : row.atTime());
+            columns.put(
+                    "AT TIME",
+                    row -> row.atTime().orElseThrow() < 0
+                            ? "none"
+                            : row.atTime().orElseThrow());
         }
         Table table = new Table(columns.keySet().toArray(String[]::new));
         rows.forEach(row -> table.row(
@@ -96,18 +91,8 @@ final class OffsetsCommand implements Callable<Integer> {
                 latest,
                 // Read last, so that it is lower only because of an open transaction.
                 Math.min(latest, admin.listOffset(partition, new OffsetSpec.Latest(), IsolationLevel.READ_COMMITTED)),
-                time == null ? -1 : admin.listOffset(partition, new OffsetSpec.Timestamp(time.toEpochMilli())));
-    }
-
-    private Map<String, Object> document(Row row) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("partition", row.partition());
-        document.put("earliest", row.earliest());
-        document.put("latest", row.latest());
-        document.put("last_stable", row.stable());
-        if (at != null) {
-            document.put("at_time", row.atTime());
-        }
-        return document;
+                time == null
+                        ? OptionalLong.empty()
+                        : OptionalLong.of(admin.listOffset(partition, new OffsetSpec.Timestamp(time.toEpochMilli()))));
     }
 }

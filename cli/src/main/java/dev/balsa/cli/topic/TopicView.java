@@ -1,17 +1,28 @@
 package dev.balsa.cli.topic;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.PartitionDescription;
 import dev.balsa.client.admin.ReplicationDescription;
 import dev.balsa.client.admin.TopicDescription;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /** Prints a topic as a table or as JSON. */
 final class TopicView {
+    /** What a health check adds to a partition's JSON. Its leader is more recent than that of the metadata. */
+    private record Progress(
+            int partition,
+            int leader,
+            int leaderEpoch,
+            List<Integer> inSyncReplicas,
+            long logStartOffset,
+            long highWatermark,
+            List<ReplicationDescription.Replica> progress) {}
+
     private TopicView() {}
 
     static void show(TopicDescription topic, Terminal terminal, OutputFormat format) {
@@ -96,54 +107,22 @@ final class TopicView {
         return String.join(",", brokers.stream().map(String::valueOf).toList());
     }
 
-    private static Map<String, Object> document(TopicDescription topic, List<ReplicationDescription> replication) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("name", topic.name());
-        document.put("topic_id", topic.topicId());
-        document.put("replication_factor", topic.replicationFactor());
-        document.put("configs", topic.configs());
-        document.put("default_configs", topic.defaultConfigs());
-        List<Map<String, Object>> partitions =
-                topic.partitions().stream().map(TopicView::document).toList();
-        if (replication.size() == partitions.size()) {
-            replication.forEach(
-                    partition -> partitions.get(partition.partition()).putAll(document(partition)));
+    static JsonObject document(TopicDescription topic, List<ReplicationDescription> replication) {
+        JsonObject document = Json.object(topic);
+        if (replication.size() == topic.partitions().size()) {
+            JsonArray partitions = document.getAsJsonArray("partitions");
+            for (ReplicationDescription partition : replication) {
+                var progress = new Progress(
+                        partition.partition(),
+                        partition.leader(),
+                        partition.leaderEpoch(),
+                        partition.inSyncReplicas(),
+                        partition.logStartOffset(),
+                        partition.highWatermark(),
+                        partition.replicas());
+                partitions.set(partition.partition(), Json.object(progress, partitions.get(partition.partition())));
+            }
         }
-        document.put("partitions", partitions);
-        document.put("warnings", topic.warnings());
-        return document;
-    }
-
-    private static Map<String, Object> document(PartitionDescription partition) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("partition", partition.partition());
-        document.put("leader", partition.leader());
-        document.put("leader_epoch", partition.leaderEpoch());
-        document.put("replicas", partition.replicas());
-        document.put("target_replicas", partition.targetReplicas());
-        return document;
-    }
-
-    private static Map<String, Object> document(ReplicationDescription partition) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("leader", partition.leader());
-        document.put("leader_epoch", partition.leaderEpoch());
-        document.put("in_sync_replicas", partition.inSyncReplicas());
-        document.put("log_start_offset", partition.logStartOffset());
-        document.put("high_watermark", partition.highWatermark());
-        document.put(
-                "progress",
-                partition.replicas().stream().map(TopicView::document).toList());
-        return document;
-    }
-
-    private static Map<String, Object> document(ReplicationDescription.Replica replica) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("broker", replica.broker());
-        document.put("state", replica.state());
-        document.put("match_index", replica.matchIndex());
-        document.put("lag_entries", replica.lagEntries());
-        document.put("last_contact_ms", replica.lastContactMs());
         return document;
     }
 }

@@ -1,13 +1,9 @@
 package dev.balsa.cli.transaction;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Terminal;
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -18,13 +14,7 @@ import picocli.CommandLine.Parameters;
             "A producer that is still running gets an abortable error and can begin the next transaction."
         },
         footer = {"", "Example:", "  balsa transaction abort billing-1 --yes"})
-final class AbortCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class AbortCommand extends AdminCommand {
     @Parameters(paramLabel = "ID", description = "The transactional id.")
     private String id = "";
 
@@ -32,18 +22,16 @@ final class AbortCommand implements Callable<Integer> {
     private boolean yes;
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            if (!yes) {
-                terminal.confirm("Abort the open transaction of " + id + " and discard its records?", "--yes");
-            }
-            if (admin.transactions().abort(id)) {
-                terminal.line("aborted the open transaction of " + id);
-            } else {
-                terminal.line(id + " has no open transaction; its state is "
-                        + TransactionView.state(admin.transactions().describe(id)));
-            }
+    protected void run() throws IOException {
+        BalsaAdmin admin = admin();
+        if (!yes) {
+            terminal.confirm("Abort the open transaction of " + id + " and discard its records?", "--yes");
         }
-        return ExitCode.OK;
+        if (admin.transactions().abort(id)) {
+            terminal.line("aborted the open transaction of " + id);
+        } else {
+            terminal.line(id + " has no open transaction; its state is "
+                    + TransactionView.state(admin.transactions().describe(id)));
+        }
     }
 }

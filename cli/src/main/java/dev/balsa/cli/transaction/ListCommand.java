@@ -1,16 +1,12 @@
 package dev.balsa.cli.transaction;
 
-import dev.balsa.cli.Connection;
-import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
-import dev.balsa.cli.Terminal;
-import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.TransactionDescription;
 import dev.balsa.client.admin.TransactionState;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -19,13 +15,7 @@ import picocli.CommandLine.Option;
         name = "list",
         description = "Lists transactional ids with the state of their latest transaction.",
         footer = {"", "Examples:", "  balsa transaction list", "  balsa transaction list --state ongoing"})
-final class ListCommand implements Callable<Integer> {
-    @Mixin
-    private Terminal terminal = new Terminal();
-
-    @Mixin
-    private Connection connection = new Connection();
-
+final class ListCommand extends AdminCommand {
     @Mixin
     private OutputFormat format = new OutputFormat();
 
@@ -37,25 +27,21 @@ final class ListCommand implements Callable<Integer> {
     private List<TransactionState> states = List.of();
 
     @Override
-    public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options())) {
-            List<TransactionDescription> transactions = admin.transactions().list().stream()
-                    .filter(one -> states.isEmpty() || states.contains(one.state()))
-                    .toList();
-            if (format.isJson()) {
-                terminal.json(
-                        transactions.stream().map(TransactionView::document).toList());
-            } else {
-                Table table = new Table("TRANSACTIONAL ID", "STATE", "OPEN SINCE", "TIMEOUT MS", "COORDINATOR");
-                transactions.forEach(one -> table.row(
-                        one.transactionalId(),
-                        TransactionView.state(one),
-                        TransactionView.started(one),
-                        one.timeoutMs(),
-                        one.coordinator()));
-                table.lines().forEach(terminal::line);
-            }
+    protected void run() throws IOException {
+        List<TransactionDescription> transactions = admin().transactions().list().stream()
+                .filter(one -> states.isEmpty() || states.contains(one.state()))
+                .toList();
+        if (format.isJson()) {
+            terminal.json(transactions.stream().map(TransactionView::summary).toList());
+        } else {
+            Table table = new Table("TRANSACTIONAL ID", "STATE", "OPEN SINCE", "TIMEOUT MS", "COORDINATOR");
+            transactions.forEach(one -> table.row(
+                    one.transactionalId(),
+                    TransactionView.state(one),
+                    TransactionView.started(one),
+                    one.timeoutMs(),
+                    one.coordinator()));
+            table.lines().forEach(terminal::line);
         }
-        return ExitCode.OK;
     }
 }

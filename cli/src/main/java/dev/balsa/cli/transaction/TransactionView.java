@@ -1,8 +1,9 @@
 package dev.balsa.cli.transaction;
 
+import com.google.gson.JsonObject;
+import dev.balsa.cli.Json;
 import dev.balsa.client.admin.TransactionDescription;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
@@ -21,16 +22,23 @@ final class TransactionView {
                 : "-";
     }
 
-    static Map<String, Object> document(TransactionDescription transaction) {
-        Map<String, Object> document = new LinkedHashMap<>();
-        document.put("transactional_id", transaction.transactionalId());
-        document.put("state", state(transaction));
-        document.put("producer_id", transaction.producerId());
-        document.put("producer_epoch", transaction.producerEpoch());
-        document.put("timeout_ms", transaction.timeoutMs());
-        transaction.startedAtMs().ifPresent(timeMs -> document.put("started_at_ms", timeMs));
-        document.put("updated_at_ms", transaction.updatedAtMs());
-        document.put("coordinator", transaction.coordinator());
+    /** Omits the partitions, which a listing lacks. */
+    static JsonObject summary(TransactionDescription transaction) {
+        JsonObject document = Json.object(transaction);
+        document.addProperty("state", state(transaction));
+        document.remove("partitions");
+        document.remove("awaiting_markers");
         return document;
+    }
+
+    static JsonObject document(TransactionDescription transaction) {
+        return Json.object(
+                summary(transaction),
+                Map.of(
+                        "partitions",
+                        transaction.partitions().stream().map(Json::fields).toList()),
+                Map.of(
+                        "awaiting_markers",
+                        transaction.awaitingMarkers().stream().map(Json::fields).toList()));
     }
 }

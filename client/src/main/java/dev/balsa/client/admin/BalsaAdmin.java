@@ -10,6 +10,7 @@ import dev.balsa.client.net.ChannelFactory;
 import dev.balsa.client.net.ClientSecurity;
 import dev.balsa.client.net.IsolationLevels;
 import dev.balsa.client.net.NettyChannelFactory;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.proto.v1.AddPartitionsRequest;
 import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
@@ -34,9 +35,7 @@ import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.ReassignPartitionRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransferLeadershipRequest;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -54,9 +53,6 @@ import org.slf4j.LoggerFactory;
 public final class BalsaAdmin implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BalsaAdmin.class);
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
-
-    /** Guards against endless pagination. At 1000 topics per page, no cluster reaches it. */
-    private static final int MAX_PAGES = 10_000;
 
     private final BrokerCalls calls;
 
@@ -83,18 +79,13 @@ public final class BalsaAdmin implements AutoCloseable {
                 .setReplicationFactor(topic.replicationFactor())
                 .putAllConfigs(topic.configs())
                 .build();
-        try {
-            return ResponseMapper.topic(
-                    calls.call(TopicServiceGrpc.getCreateTopicMethod(), request).response());
-        } catch (BrokerCalls.RejectedException rejected) {
-            if (rejected.isAmbiguous() && rejected.failure().reason() == Reason.REASON_TOPIC_EXISTS) {
-                TopicDescription existing = describeTopic(topic.name());
-                if (matches(topic, existing)) {
-                    return existing;
-                }
-            }
-            throw rejected.toException();
-        }
+        return calls.change(
+                        TopicServiceGrpc.getCreateTopicMethod(),
+                        request,
+                        Reason.REASON_TOPIC_EXISTS,
+                        () -> matches(topic, describeTopic(topic.name())))
+                .map(ResponseMapper::topic)
+                .orElseGet(() -> describeTopic(topic.name()));
     }
 
     /** Compares only config keys, because brokers normalize the values. */
@@ -108,21 +99,17 @@ public final class BalsaAdmin implements AutoCloseable {
 
     /** Returns all topics, ordered by name. */
     public List<TopicListing> listTopics() {
-        List<TopicListing> topics = new ArrayList<>();
-        String page = "";
-        for (int pages = 0; pages < MAX_PAGES; pages++) {
-            ListTopicsResponse response = call(
-                    TopicServiceGrpc.getListTopicsMethod(),
-                    ListTopicsRequest.newBuilder().setPageToken(page).build());
-            response.getTopicsList()
-                    .forEach(topic -> topics.add(new TopicListing(
-                            topic.getName(), topic.getTopicId(), topic.getPartitions(), topic.getReplicationFactor())));
-            page = response.getNextPageToken();
-            if (page.isEmpty()) {
-                return topics;
-            }
-        }
-        throw new BalsaException("INTERNAL", "topic listing exceeded the page limit", false, true, null);
+        return BrokerCalls.allPages(
+                token -> calls.call(
+                        TopicServiceGrpc.getListTopicsMethod(),
+                        ListTopicsRequest.newBuilder().setPageToken(token).build()),
+                ListTopicsResponse::getNextPageToken,
+                page -> page.getTopicsList().stream()
+                        .map(topic -> new TopicListing(
+                                topic.getName(),
+                                topic.getTopicId(),
+                                topic.getPartitions(),
+                                topic.getReplicationFactor())));
     }
 
     /** Reads a topic's configuration and assignment from the active controller. */
@@ -136,7 +123,7 @@ public final class BalsaAdmin implements AutoCloseable {
     }
 
     private TopicDescription describeTopic(String name, boolean allowStale) {
-        GetTopicResponse response = call(
+        GetTopicResponse response = calls.call(
                 TopicServiceGrpc.getGetTopicMethod(),
                 GetTopicRequest.newBuilder()
                         .setName(name)
@@ -154,7 +141,7 @@ public final class BalsaAdmin implements AutoCloseable {
      * @throws BalsaException with reason {@code INVALID_CONFIG} for an unknown key or a value out of range
      */
     public TopicDescription alterTopic(String name, Map<String, String> set, Collection<String> reset) {
-        call(
+        calls.call(
                 TopicServiceGrpc.getAlterTopicMethod(),
                 AlterTopicRequest.newBuilder()
                         .setName(name)
@@ -166,17 +153,10 @@ public final class BalsaAdmin implements AutoCloseable {
 
     /** Deletes a topic and its records. */
     public void deleteTopic(String name) {
-        try {
-            calls.call(
-                    TopicServiceGrpc.getDeleteTopicMethod(),
-                    DeleteTopicRequest.newBuilder().setName(name).build());
-        } catch (BrokerCalls.RejectedException rejected) {
-            boolean alreadyDeleted =
-                    rejected.isAmbiguous() && rejected.failure().reason() == Reason.REASON_UNKNOWN_TOPIC;
-            if (!alreadyDeleted) {
-                throw rejected.toException();
-            }
-        }
+        calls.delete(
+                TopicServiceGrpc.getDeleteTopicMethod(),
+                DeleteTopicRequest.newBuilder().setName(name).build(),
+                Reason.REASON_UNKNOWN_TOPIC);
     }
 
     /** @param total the new partition count; must exceed the current one */
@@ -185,18 +165,12 @@ public final class BalsaAdmin implements AutoCloseable {
                 .setName(name)
                 .setPartitions(total)
                 .build();
-        try {
-            calls.call(TopicServiceGrpc.getAddPartitionsMethod(), request);
-            return describeTopic(name);
-        } catch (BrokerCalls.RejectedException rejected) {
-            if (rejected.isAmbiguous() && rejected.failure().reason() == Reason.REASON_INVALID_PARTITIONS) {
-                TopicDescription existing = describeTopic(name);
-                if (existing.partitions().size() == total) {
-                    return existing;
-                }
-            }
-            throw rejected.toException();
-        }
+        calls.change(
+                TopicServiceGrpc.getAddPartitionsMethod(),
+                request,
+                Reason.REASON_INVALID_PARTITIONS,
+                () -> describeTopic(name).partitions().size() == total);
+        return describeTopic(name);
     }
 
     /**
@@ -207,9 +181,9 @@ public final class BalsaAdmin implements AutoCloseable {
      */
     public int transferLeadership(TopicPartition partition, OptionalInt toBroker) {
         TransferLeadershipRequest.Builder request =
-                TransferLeadershipRequest.newBuilder().setTarget(toProto(partition));
+                TransferLeadershipRequest.newBuilder().setTarget(PartitionMessages.toProto(partition));
         toBroker.ifPresent(request::setToBroker);
-        return call(PartitionServiceGrpc.getTransferLeadershipMethod(), request.build())
+        return calls.call(PartitionServiceGrpc.getTransferLeadershipMethod(), request.build())
                 .getLeaderEpoch();
     }
 
@@ -221,11 +195,11 @@ public final class BalsaAdmin implements AutoCloseable {
      */
     public PartitionDescription reassignPartition(TopicPartition partition, List<Integer> replicas) {
         ReassignPartitionRequest request = ReassignPartitionRequest.newBuilder()
-                .setTarget(toProto(partition))
+                .setTarget(PartitionMessages.toProto(partition))
                 .addAllReplicas(replicas)
                 .build();
-        return ResponseMapper.partition(
-                call(PartitionServiceGrpc.getReassignPartitionMethod(), request).getPartition());
+        return ResponseMapper.partition(calls.call(PartitionServiceGrpc.getReassignPartitionMethod(), request)
+                .getPartition());
     }
 
     /**
@@ -240,10 +214,11 @@ public final class BalsaAdmin implements AutoCloseable {
         // Resolve the end offset once, so that a retry does not delete records written in the meantime.
         long first = beforeOffset == -1 ? listOffset(partition, new OffsetSpec.Latest()) : beforeOffset;
         DeleteRecordsRequest request = DeleteRecordsRequest.newBuilder()
-                .setTarget(toProto(partition))
+                .setTarget(PartitionMessages.toProto(partition))
                 .setBeforeOffset(first)
                 .build();
-        return call(PartitionServiceGrpc.getDeleteRecordsMethod(), request).getLogStartOffset();
+        return calls.call(PartitionServiceGrpc.getDeleteRecordsMethod(), request)
+                .getLogStartOffset();
     }
 
     /**
@@ -262,16 +237,11 @@ public final class BalsaAdmin implements AutoCloseable {
     public long listOffset(TopicPartition partition, OffsetSpec spec, IsolationLevel isolation) {
         ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
                 .setIsolationLevel(IsolationLevels.toProto(isolation))
-                .addPartitions(query(spec).setTarget(toProto(partition)))
+                .addPartitions(query(spec).setTarget(PartitionMessages.toProto(partition)))
                 .build();
-        try {
-            return calls.call(FetchServiceGrpc.getListOffsetsMethod(), request, BalsaAdmin::failure)
-                    .response()
-                    .getOffsets(0)
-                    .getOffset();
-        } catch (BrokerCalls.RejectedException rejected) {
-            throw rejected.toException();
-        }
+        return calls.call(FetchServiceGrpc.getListOffsetsMethod(), request, BalsaAdmin::failure)
+                .getOffsets(0)
+                .getOffset();
     }
 
     private static ListOffsetsPartition.Builder query(OffsetSpec spec) {
@@ -290,13 +260,6 @@ public final class BalsaAdmin implements AutoCloseable {
         return listed.hasError() ? BrokerFailure.of(listed.getError()) : null;
     }
 
-    private static dev.balsa.proto.v1.TopicPartition toProto(TopicPartition partition) {
-        return dev.balsa.proto.v1.TopicPartition.newBuilder()
-                .setTopic(partition.topic())
-                .setPartition(partition.partition())
-                .build();
-    }
-
     /**
      * Returns the leader, offsets and replica progress of each partition of a topic, ordered by partition. Needs no
      * controller quorum.
@@ -307,7 +270,7 @@ public final class BalsaAdmin implements AutoCloseable {
         calls.preferResponsiveBroker();
         DescribeReplicationRequest request =
                 DescribeReplicationRequest.newBuilder().setTopic(topic).build();
-        return call(ClusterServiceGrpc.getDescribeReplicationMethod(), request).getPartitionsList().stream()
+        return calls.call(ClusterServiceGrpc.getDescribeReplicationMethod(), request).getPartitionsList().stream()
                 .map(ResponseMapper::replication)
                 .toList();
     }
@@ -319,7 +282,7 @@ public final class BalsaAdmin implements AutoCloseable {
     public ClusterDescription describeCluster() {
         calls.preferResponsiveBroker();
         ClusterDescription cluster = ResponseMapper.cluster(
-                call(ClusterServiceGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance()));
+                calls.call(ClusterServiceGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance()));
         calls.addEndpoints(
                 cluster.brokers().stream().map(BrokerDescription::endpoint).toList());
         return cluster;
@@ -383,14 +346,6 @@ public final class BalsaAdmin implements AutoCloseable {
     /** Upgrades and disaster recovery; usable until this client is closed. */
     public MaintenanceAdmin maintenance() {
         return new MaintenanceAdmin(calls);
-    }
-
-    private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
-        try {
-            return calls.call(method, request).response();
-        } catch (BrokerCalls.RejectedException rejected) {
-            throw rejected.toException();
-        }
     }
 
     /** Cancels all calls and closes all connections. */

@@ -26,18 +26,24 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Blocking RPCs with retry and failover. Any broker can serve a request, forwarding it if necessary. */
 final class BrokerCalls implements AutoCloseable {
     private static final int MAX_BROKERS = 1000;
     private static final long PROBE_GRACE_MS = 200;
+
+    /** Guards against endless pagination. At 1000 items per page, no cluster reaches it. */
+    private static final int MAX_PAGES = 10_000;
 
     private final BrokerChannels channels;
     private final Set<String> endpoints;
@@ -58,17 +64,9 @@ final class BrokerCalls implements AutoCloseable {
         this.callTimeoutMs = options.longValue(AdminOptions.DEFAULT_API_TIMEOUT_MS);
     }
 
-    /**
-     * A successful result.
-     *
-     * @param ambiguous whether an earlier attempt may also have taken effect
-     */
-    record Outcome<R>(R response, boolean ambiguous) {}
-
     /** A non-retriable error. It is ambiguous if an earlier attempt may have taken effect. */
-    static final class RejectedException extends RuntimeException {
+    private static final class RejectedException extends Exception {
         private static final long serialVersionUID = 1L;
-
         private final transient BrokerFailure failure;
         private final boolean ambiguous;
 
@@ -76,14 +74,6 @@ final class BrokerCalls implements AutoCloseable {
             super(failure.message(), null, false, false);
             this.failure = failure;
             this.ambiguous = ambiguous;
-        }
-
-        BrokerFailure failure() {
-            return failure;
-        }
-
-        boolean isAmbiguous() {
-            return ambiguous;
         }
 
         BalsaException toException() {
@@ -94,16 +84,67 @@ final class BrokerCalls implements AutoCloseable {
     /**
      * Tries the brokers in turn until one responds.
      *
-     * @throws RejectedException on a non-retriable error
-     * @throws BalsaException on timeout, with the last failure
+     * @throws BalsaException on a non-retriable error, or on timeout with the last failure
      */
-    <Q, R> Outcome<R> call(MethodDescriptor<Q, R> method, Q request) {
+    <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
         return call(method, request, response -> null);
     }
 
     /** @param extractError returns the error embedded in a response, or null */
-    <Q, R> Outcome<R> call(
-            MethodDescriptor<Q, R> method, Q request, Function<R, @Nullable BrokerFailure> extractError) {
+    <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Function<R, @Nullable BrokerFailure> extractError) {
+        try {
+            return retry(method, request, extractError);
+        } catch (RejectedException rejected) {
+            throw rejected.toException();
+        }
+    }
+
+    /**
+     * Makes a change that the broker rejects when it is repeated.
+     *
+     * @param ifRepeated the reason of that rejection
+     * @param isApplied confirms that the cluster is as the request would have left it
+     * @return empty if an earlier attempt, whose response was lost, has made the change
+     */
+    <Q, R> Optional<R> change(MethodDescriptor<Q, R> method, Q request, Reason ifRepeated, BooleanSupplier isApplied) {
+        try {
+            return Optional.of(retry(method, request, response -> null));
+        } catch (RejectedException rejected) {
+            if (rejected.ambiguous && rejected.failure.reason() == ifRepeated && isApplied.getAsBoolean()) {
+                return Optional.empty();
+            }
+            throw rejected.toException();
+        }
+    }
+
+    /** Deletes something, and also succeeds if it is gone after an attempt whose response was lost. */
+    <Q, R> void delete(MethodDescriptor<Q, R> method, Q request, Reason ifMissing) {
+        change(method, request, ifMissing, () -> true);
+    }
+
+    /**
+     * Returns the items of all pages of a listing.
+     *
+     * @param fetch returns the page for a token, which is empty for the first page
+     * @param nextToken is empty for the last page
+     */
+    static <P, T> List<T> allPages(
+            Function<String, P> fetch, Function<P, String> nextToken, Function<P, Stream<T>> items) {
+        List<T> all = new ArrayList<>();
+        String token = "";
+        for (int pages = 0; pages < MAX_PAGES; pages++) {
+            P page = fetch.apply(token);
+            items.apply(page).forEach(all::add);
+            token = nextToken.apply(page);
+            if (token.isEmpty()) {
+                return all;
+            }
+        }
+        throw new BalsaException("INTERNAL", "the listing exceeded the page limit", false, true, null);
+    }
+
+    private <Q, R> R retry(MethodDescriptor<Q, R> method, Q request, Function<R, @Nullable BrokerFailure> extractError)
+            throws RejectedException {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(callTimeoutMs);
         if (!probed) {
             preferResponsiveBroker();
@@ -116,7 +157,7 @@ final class BrokerCalls implements AutoCloseable {
                     R response = attempt(endpoint, method, request, deadlineNanos);
                     BrokerFailure error = extractError.apply(response);
                     if (error == null) {
-                        return new Outcome<>(response, ambiguous);
+                        return response;
                     }
                     throw new AttemptFailedException(error, error.hasDefiniteReason());
                 } catch (AttemptFailedException failed) {

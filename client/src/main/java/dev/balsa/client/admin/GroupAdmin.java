@@ -2,6 +2,7 @@ package dev.balsa.client.admin;
 
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.proto.v1.DeleteGroupRequest;
 import dev.balsa.proto.v1.DeleteOffsetsRequest;
 import dev.balsa.proto.v1.DeletedOffset;
@@ -15,10 +16,8 @@ import dev.balsa.proto.v1.ListGroupsResponse;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.ResetOffsetsRequest;
-import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,8 +26,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Administers consumer groups. Calls block, retry and fail like those of {@link BalsaAdmin}. Thread-safe. */
 public final class GroupAdmin {
-    private static final int MAX_PAGES = 10_000;
-
     private final BrokerCalls calls;
 
     GroupAdmin(BrokerCalls calls) {
@@ -41,32 +38,30 @@ public final class GroupAdmin {
      * @throws BalsaException {@code NO_LEADER} if a coordinator is unreachable; the list is never partial
      */
     public List<GroupListing> list() {
-        List<GroupListing> groups = new ArrayList<>();
-        String page = "";
-        for (int pages = 0; pages < MAX_PAGES; pages++) {
-            ListGroupsResponse response = call(
-                    GroupServiceGrpc.getListGroupsMethod(),
-                    ListGroupsRequest.newBuilder().setPageToken(page).build());
-            if (response.getUnreachablePartitionsCount() > 0) {
-                throw new BalsaException(
-                        "NO_LEADER",
-                        response.getUnreachablePartitionsCount() + " coordinators are unreachable; try again shortly",
-                        true,
-                        true,
-                        null);
-            }
-            response.getGroupsList().forEach(group -> groups.add(GroupResponseMapper.listing(group)));
-            page = response.getNextPageToken();
-            if (page.isEmpty()) {
-                return groups;
-            }
+        return BrokerCalls.allPages(
+                this::page,
+                ListGroupsResponse::getNextPageToken,
+                page -> page.getGroupsList().stream().map(GroupResponseMapper::listing));
+    }
+
+    private ListGroupsResponse page(String token) {
+        ListGroupsResponse page = calls.call(
+                GroupServiceGrpc.getListGroupsMethod(),
+                ListGroupsRequest.newBuilder().setPageToken(token).build());
+        if (page.getUnreachablePartitionsCount() > 0) {
+            throw new BalsaException(
+                    "NO_LEADER",
+                    page.getUnreachablePartitionsCount() + " coordinators are unreachable; try again shortly",
+                    true,
+                    true,
+                    null);
         }
-        throw new BalsaException("INTERNAL", "group listing exceeded the page limit", false, true, null);
+        return page;
     }
 
     /** @param withHistory whether to include recent rebalances and their causes */
     public GroupDescription describe(String group, boolean withHistory) {
-        return GroupResponseMapper.description(call(
+        return GroupResponseMapper.description(calls.call(
                 GroupServiceGrpc.getDescribeGroupMethod(),
                 DescribeGroupRequest.newBuilder()
                         .setGroup(group)
@@ -76,7 +71,7 @@ public final class GroupAdmin {
 
     /** @param topics empty for all partitions that are assigned or have a committed offset */
     public GroupLag lag(String group, Collection<String> topics) {
-        return GroupResponseMapper.lag(call(
+        return GroupResponseMapper.lag(calls.call(
                 GroupServiceGrpc.getGetGroupLagMethod(),
                 GetGroupLagRequest.newBuilder()
                         .setGroup(group)
@@ -87,12 +82,12 @@ public final class GroupAdmin {
     /** Returns the group's committed offsets; empty if the group does not exist. */
     public Map<TopicPartition, Long> committed(String group) {
         Map<TopicPartition, Long> committed = new LinkedHashMap<>();
-        for (FetchedOffset offset : call(
+        for (FetchedOffset offset : calls.call(
                         OffsetServiceGrpc.getFetchOffsetsMethod(),
                         FetchOffsetsRequest.newBuilder().setGroup(group).build())
                 .getOffsetsList()) {
             if (offset.hasOffset()) {
-                committed.put(GroupResponseMapper.partition(offset.getTarget()), offset.getOffset());
+                committed.put(PartitionMessages.fromProto(offset.getTarget()), offset.getOffset());
             }
         }
         return committed;
@@ -115,7 +110,7 @@ public final class GroupAdmin {
                 .setGroup(group)
                 .addAllTopics(topics)
                 .setValidateOnly(dryRun);
-        partitions.forEach(partition -> request.addPartitions(toProto(partition)));
+        partitions.forEach(partition -> request.addPartitions(PartitionMessages.toProto(partition)));
         if (target instanceof OffsetTarget.Earliest) {
             request.setEarliest(true);
         } else if (target instanceof OffsetTarget.Latest) {
@@ -132,7 +127,7 @@ public final class GroupAdmin {
         } else {
             request.setCurrent(true);
         }
-        return call(OffsetServiceGrpc.getResetOffsetsMethod(), request.build()).getOffsetsList().stream()
+        return calls.call(OffsetServiceGrpc.getResetOffsetsMethod(), request.build()).getOffsetsList().stream()
                 .map(GroupResponseMapper::change)
                 .toList();
     }
@@ -144,13 +139,13 @@ public final class GroupAdmin {
      */
     public Map<TopicPartition, String> deleteOffsets(String group, Collection<TopicPartition> partitions) {
         DeleteOffsetsRequest.Builder request = DeleteOffsetsRequest.newBuilder().setGroup(group);
-        partitions.forEach(partition -> request.addPartitions(toProto(partition)));
+        partitions.forEach(partition -> request.addPartitions(PartitionMessages.toProto(partition)));
         Map<TopicPartition, String> errors = new LinkedHashMap<>();
-        for (DeletedOffset offset : call(OffsetServiceGrpc.getDeleteOffsetsMethod(), request.build())
+        for (DeletedOffset offset : calls.call(OffsetServiceGrpc.getDeleteOffsetsMethod(), request.build())
                 .getOffsetsList()) {
             if (offset.hasError()) {
                 errors.put(
-                        GroupResponseMapper.partition(offset.getTarget()),
+                        PartitionMessages.fromProto(offset.getTarget()),
                         offset.getError().getMessage());
             }
         }
@@ -163,31 +158,9 @@ public final class GroupAdmin {
      * @throws BalsaException {@code GROUP_NOT_EMPTY}, {@code UNKNOWN_GROUP}
      */
     public void delete(String group) {
-        try {
-            calls.call(
-                    GroupServiceGrpc.getDeleteGroupMethod(),
-                    DeleteGroupRequest.newBuilder().setGroup(group).build());
-        } catch (BrokerCalls.RejectedException rejected) {
-            boolean alreadyDeleted =
-                    rejected.isAmbiguous() && rejected.failure().reason() == Reason.REASON_UNKNOWN_GROUP;
-            if (!alreadyDeleted) {
-                throw rejected.toException();
-            }
-        }
-    }
-
-    private static dev.balsa.proto.v1.TopicPartition toProto(TopicPartition partition) {
-        return dev.balsa.proto.v1.TopicPartition.newBuilder()
-                .setTopic(partition.topic())
-                .setPartition(partition.partition())
-                .build();
-    }
-
-    private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
-        try {
-            return calls.call(method, request).response();
-        } catch (BrokerCalls.RejectedException rejected) {
-            throw rejected.toException();
-        }
+        calls.delete(
+                GroupServiceGrpc.getDeleteGroupMethod(),
+                DeleteGroupRequest.newBuilder().setGroup(group).build(),
+                Reason.REASON_UNKNOWN_GROUP);
     }
 }

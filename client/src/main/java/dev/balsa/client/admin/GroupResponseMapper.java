@@ -1,6 +1,7 @@
 package dev.balsa.client.admin;
 
 import dev.balsa.client.TopicPartition;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.proto.v1.DescribeGroupResponse;
 import dev.balsa.proto.v1.GetGroupLagResponse;
 import dev.balsa.proto.v1.GroupMember;
@@ -107,7 +108,7 @@ final class GroupResponseMapper {
 
     private static GroupLag.Partition lag(PartitionLag lag) {
         return new GroupLag.Partition(
-                partition(lag.getTarget()),
+                PartitionMessages.fromProto(lag.getTarget()),
                 lag.getMemberId(),
                 lag.getClientId(),
                 lag.hasCommittedOffset() ? OptionalLong.of(lag.getCommittedOffset()) : OptionalLong.empty(),
@@ -120,15 +121,11 @@ final class GroupResponseMapper {
 
     static OffsetChange change(ResetOffset reset) {
         return new OffsetChange(
-                partition(reset.getTarget()),
+                PartitionMessages.fromProto(reset.getTarget()),
                 reset.hasOldOffset() ? OptionalLong.of(reset.getOldOffset()) : OptionalLong.empty(),
                 reset.getNewOffset(),
                 reset.getLogStartOffset(),
                 reset.getHighWatermark(),
                 reset.hasError() ? reset.getError().getMessage() : "");
-    }
-
-    static TopicPartition partition(dev.balsa.proto.v1.TopicPartition target) {
-        return new TopicPartition(target.getTopic(), target.getPartition());
     }
 }

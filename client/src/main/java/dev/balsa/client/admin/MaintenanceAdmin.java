@@ -1,6 +1,6 @@
 package dev.balsa.client.admin;
 
-import dev.balsa.client.TopicPartition;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.proto.v1.GetFeaturesRequest;
 import dev.balsa.proto.v1.GetFeaturesResponse;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
@@ -8,7 +8,6 @@ import dev.balsa.proto.v1.PartitionRecovery;
 import dev.balsa.proto.v1.RecoverClusterRequest;
 import dev.balsa.proto.v1.RecoverClusterResponse;
 import dev.balsa.proto.v1.UpgradeFeaturesRequest;
-import io.grpc.MethodDescriptor;
 import java.util.Collection;
 
 /** Upgrades and disaster recovery. Calls block, retry and fail like those of {@link BalsaAdmin}. Thread-safe. */
@@ -22,7 +21,7 @@ public final class MaintenanceAdmin {
     /** Returns the cluster's feature level and the levels that each broker supports. */
     public FeatureDescription describeFeatures() {
         GetFeaturesResponse response =
-                call(MaintenanceServiceGrpc.getGetFeaturesMethod(), GetFeaturesRequest.getDefaultInstance());
+                calls.call(MaintenanceServiceGrpc.getGetFeaturesMethod(), GetFeaturesRequest.getDefaultInstance());
         return new FeatureDescription(
                 response.getLevel(),
                 response.getBrokersList().stream()
@@ -33,7 +32,7 @@ public final class MaintenanceAdmin {
 
     /** Raises the feature level permanently. Fails with {@code INVALID_CONFIG} if a broker does not support it. */
     public void upgradeFeatures(int level) {
-        call(
+        calls.call(
                 MaintenanceServiceGrpc.getUpgradeFeaturesMethod(),
                 UpgradeFeaturesRequest.newBuilder().setLevel(level).build());
     }
@@ -58,7 +57,7 @@ public final class MaintenanceAdmin {
     }
 
     private RecoveryPlan recover(RecoverClusterRequest request) {
-        RecoverClusterResponse response = call(MaintenanceServiceGrpc.getRecoverClusterMethod(), request);
+        RecoverClusterResponse response = calls.call(MaintenanceServiceGrpc.getRecoverClusterMethod(), request);
         return new RecoveryPlan(
                 response.getComplete(),
                 response.getPartitionsList().stream()
@@ -69,19 +68,10 @@ public final class MaintenanceAdmin {
 
     private static RecoveryPlan.Partition partition(PartitionRecovery message) {
         return new RecoveryPlan.Partition(
-                new TopicPartition(
-                        message.getTarget().getTopic(), message.getTarget().getPartition()),
+                PartitionMessages.fromProto(message.getTarget()),
                 message.getLostVotersList(),
                 message.getSourceBroker(),
                 message.getEndOffset(),
                 message.getBlockedBy());
-    }
-
-    private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
-        try {
-            return calls.call(method, request).response();
-        } catch (BrokerCalls.RejectedException rejected) {
-            throw rejected.toException();
-        }
     }
 }

@@ -1,6 +1,7 @@
 package dev.balsa.client.admin;
 
 import dev.balsa.client.TopicPartition;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.proto.v1.AddControllerRequest;
 import dev.balsa.proto.v1.CancelMovesRequest;
 import dev.balsa.proto.v1.ChangeReplicationFactorRequest;
@@ -13,7 +14,6 @@ import dev.balsa.proto.v1.MembershipStatus;
 import dev.balsa.proto.v1.RebalanceRequest;
 import dev.balsa.proto.v1.RemoveControllerRequest;
 import dev.balsa.proto.v1.UndrainBrokerRequest;
-import io.grpc.MethodDescriptor;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
@@ -25,7 +25,6 @@ import java.util.TreeMap;
  * {@link BalsaAdmin}. Thread-safe.
  */
 public final class MembershipAdmin {
-
     private final BrokerCalls calls;
 
     MembershipAdmin(BrokerCalls calls) {
@@ -40,8 +39,8 @@ public final class MembershipAdmin {
         calls.preferResponsiveBroker();
         CheckStopRequest request =
                 CheckStopRequest.newBuilder().addAllBrokerIds(brokerIds).build();
-        return call(MembershipServiceGrpc.getCheckStopMethod(), request).getAtRiskList().stream()
-                .map(ResponseMapper::partition)
+        return calls.call(MembershipServiceGrpc.getCheckStopMethod(), request).getAtRiskList().stream()
+                .map(PartitionMessages::fromProto)
                 .toList();
     }
 
@@ -50,8 +49,8 @@ public final class MembershipAdmin {
         GetMembershipRequest request = GetMembershipRequest.newBuilder()
                 .setIncludeProgress(includeProgress)
                 .build();
-        return description(
-                call(MembershipServiceGrpc.getGetMembershipMethod(), request).getStatus());
+        return description(calls.call(MembershipServiceGrpc.getGetMembershipMethod(), request)
+                .getStatus());
     }
 
     /** Makes a broker hand over its leaderships until {@link #undrain}. Its replicas stay.
@@ -63,16 +62,16 @@ public final class MembershipAdmin {
                 .setBrokerId(brokerId)
                 .setForce(force)
                 .build();
-        return description(
-                call(MembershipServiceGrpc.getDrainBrokerMethod(), request).getStatus());
+        return description(calls.call(MembershipServiceGrpc.getDrainBrokerMethod(), request)
+                .getStatus());
     }
 
     /** Ends a drain, or cancels a decommission that has not completed. */
     public MembershipDescription undrain(int brokerId) {
         UndrainBrokerRequest request =
                 UndrainBrokerRequest.newBuilder().setBrokerId(brokerId).build();
-        return description(
-                call(MembershipServiceGrpc.getUndrainBrokerMethod(), request).getStatus());
+        return description(calls.call(MembershipServiceGrpc.getUndrainBrokerMethod(), request)
+                .getStatus());
     }
 
     /**
@@ -83,7 +82,7 @@ public final class MembershipAdmin {
         DecommissionBrokerRequest.Builder request =
                 DecommissionBrokerRequest.newBuilder().setBrokerId(brokerId).setValidateOnly(options.dryRun());
         options.throttleBytesPerSecond().ifPresent(request::setThrottleBytesPerSecond);
-        return description(call(MembershipServiceGrpc.getDecommissionBrokerMethod(), request.build())
+        return description(calls.call(MembershipServiceGrpc.getDecommissionBrokerMethod(), request.build())
                 .getStatus());
     }
 
@@ -91,16 +90,16 @@ public final class MembershipAdmin {
     public MembershipDescription addController(int brokerId) {
         AddControllerRequest request =
                 AddControllerRequest.newBuilder().setBrokerId(brokerId).build();
-        return description(
-                call(MembershipServiceGrpc.getAddControllerMethod(), request).getStatus());
+        return description(calls.call(MembershipServiceGrpc.getAddControllerMethod(), request)
+                .getStatus());
     }
 
     /** Removes a running or dead broker from the controllers. It keeps its partitions. */
     public MembershipDescription removeController(int brokerId) {
         RemoveControllerRequest request =
                 RemoveControllerRequest.newBuilder().setBrokerId(brokerId).build();
-        return description(
-                call(MembershipServiceGrpc.getRemoveControllerMethod(), request).getStatus());
+        return description(calls.call(MembershipServiceGrpc.getRemoveControllerMethod(), request)
+                .getStatus());
     }
 
     /**
@@ -110,7 +109,7 @@ public final class MembershipAdmin {
     public MembershipDescription rebalance(MoveOptions options) {
         RebalanceRequest.Builder request = RebalanceRequest.newBuilder().setValidateOnly(options.dryRun());
         options.throttleBytesPerSecond().ifPresent(request::setThrottleBytesPerSecond);
-        return description(call(MembershipServiceGrpc.getRebalanceMethod(), request.build())
+        return description(calls.call(MembershipServiceGrpc.getRebalanceMethod(), request.build())
                 .getStatus());
     }
 
@@ -121,7 +120,7 @@ public final class MembershipAdmin {
                 .setReplicationFactor(factor)
                 .setValidateOnly(options.dryRun());
         options.throttleBytesPerSecond().ifPresent(request::setThrottleBytesPerSecond);
-        return description(call(MembershipServiceGrpc.getChangeReplicationFactorMethod(), request.build())
+        return description(calls.call(MembershipServiceGrpc.getChangeReplicationFactorMethod(), request.build())
                 .getStatus());
     }
 
@@ -131,8 +130,8 @@ public final class MembershipAdmin {
      */
     public MembershipDescription cancelMoves() {
         CancelMovesRequest request = CancelMovesRequest.newBuilder().build();
-        return description(
-                call(MembershipServiceGrpc.getCancelMovesMethod(), request).getStatus());
+        return description(calls.call(MembershipServiceGrpc.getCancelMovesMethod(), request)
+                .getStatus());
     }
 
     private static MembershipDescription description(MembershipStatus status) {
@@ -147,20 +146,12 @@ public final class MembershipAdmin {
                 status.getThrottleBytesPerSecond(),
                 status.getMovesList().stream()
                         .map(move -> new MembershipDescription.Move(
-                                ResponseMapper.partition(move.getTarget()),
+                                PartitionMessages.fromProto(move.getTarget()),
                                 move.getReplicasList(),
                                 move.getTargetReplicasList(),
                                 move.getStarted(),
                                 move.getPercentCopied()))
                         .toList(),
                 status.getRemainingMoves());
-    }
-
-    private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
-        try {
-            return calls.call(method, request).response();
-        } catch (BrokerCalls.RejectedException rejected) {
-            throw rejected.toException();
-        }
     }
 }

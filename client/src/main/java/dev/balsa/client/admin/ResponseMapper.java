@@ -1,7 +1,6 @@
 package dev.balsa.client.admin;
 
-import dev.balsa.client.TopicPartition;
-import dev.balsa.proto.v1.ClusterBroker;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.CreateTopicResponse;
 import dev.balsa.proto.v1.DataDirectoryStatus;
@@ -74,7 +73,7 @@ final class ResponseMapper {
                         broker.getCorruptRanges(),
                         broker.getRepairedRanges(),
                         broker.getRack(),
-                        broker.getState().isEmpty() ? "ACTIVE" : broker.getState()))
+                        broker.getState()))
                 .toList();
         return new ClusterDescription(
                 response.getClusterId(),
@@ -84,23 +83,13 @@ final class ResponseMapper {
                 response.getTopics(),
                 response.getPartitions(),
                 response.getLeaderlessList().stream()
-                        .map(ResponseMapper::partition)
+                        .map(PartitionMessages::fromProto)
                         .toList(),
                 response.getUnderReplicatedList().stream()
-                        .map(ResponseMapper::partition)
+                        .map(PartitionMessages::fromProto)
                         .toList(),
-                problems(response),
+                problems(response.getProblemsList()),
                 problems(response.getWarningsList()));
-    }
-
-    private static List<ClusterDescription.Problem> problems(GetClusterResponse response) {
-        boolean isDegraded = response.getLeaderlessCount() + response.getUnderReplicatedCount() > 0
-                || !response.getBrokersList().stream().allMatch(ClusterBroker::getAlive);
-        if (isDegraded && !response.hasHealthy()) {
-            return List.of(new ClusterDescription.Problem(
-                    "UNDER_REPLICATED", -1, "brokers or replicas are down; connect to an upgraded broker for details"));
-        }
-        return problems(response.getProblemsList());
     }
 
     private static List<ClusterDescription.Problem> problems(List<ClusterProblem> problems) {
@@ -129,7 +118,7 @@ final class ResponseMapper {
 
     static ReplicaDescription replica(ReplicaStatus replica) {
         return new ReplicaDescription(
-                partition(replica.getTarget()),
+                PartitionMessages.fromProto(replica.getTarget()),
                 replica.getGroupId(),
                 replica.getRole(),
                 replica.getTerm(),
@@ -140,10 +129,6 @@ final class ResponseMapper {
                 replica.getStoredIndex(),
                 replica.getLogStartOffset(),
                 replica.getHighWatermark());
-    }
-
-    static TopicPartition partition(dev.balsa.proto.v1.TopicPartition partition) {
-        return new TopicPartition(partition.getTopic(), partition.getPartition());
     }
 
     static DataDirectoryDescription directory(DataDirectoryStatus response) {

@@ -20,8 +20,6 @@ import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.SetQuotaRequest;
 import dev.balsa.proto.v1.SetUserRequest;
-import io.grpc.MethodDescriptor;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
@@ -47,7 +45,7 @@ public final class SecurityAdmin {
     /** Needs no right. */
     public PrincipalDescription describePrincipal() {
         GetPrincipalResponse response =
-                call(SecurityServiceGrpc.getGetPrincipalMethod(), GetPrincipalRequest.getDefaultInstance());
+                calls.call(SecurityServiceGrpc.getGetPrincipalMethod(), GetPrincipalRequest.getDefaultInstance());
         return new PrincipalDescription(response.getPrincipal(), response.getRestricted());
     }
 
@@ -58,28 +56,23 @@ public final class SecurityAdmin {
      * @param password travels to the controller, which stores only SCRAM credentials; so use TLS
      */
     public void setUser(String name, String password) {
-        call(
+        calls.call(
                 SecurityServiceGrpc.getSetUserMethod(),
                 SetUserRequest.newBuilder().setName(name).setPassword(password).build());
     }
 
     /** Deletes a user and ends its streams; its ACLs and quota remain. Fails with {@code UNKNOWN_USER}. Needs ALTER. */
     public void deleteUser(String name) {
-        try {
-            calls.call(
-                    SecurityServiceGrpc.getDeleteUserMethod(),
-                    DeleteUserRequest.newBuilder().setName(name).build());
-        } catch (BrokerCalls.RejectedException rejected) {
-            // An earlier attempt may have deleted it.
-            if (!rejected.isAmbiguous() || rejected.failure().reason() != Reason.REASON_UNKNOWN_USER) {
-                throw rejected.toException();
-            }
-        }
+        calls.delete(
+                SecurityServiceGrpc.getDeleteUserMethod(),
+                DeleteUserRequest.newBuilder().setName(name).build(),
+                Reason.REASON_UNKNOWN_USER);
     }
 
     /** Returns the users, sorted by name. Needs DESCRIBE. */
     public List<UserDescription> listUsers() {
-        return call(SecurityServiceGrpc.getListUsersMethod(), ListUsersRequest.getDefaultInstance())
+        return calls
+                .call(SecurityServiceGrpc.getListUsersMethod(), ListUsersRequest.getDefaultInstance())
                 .getUsersList()
                 .stream()
                 .map(user -> new UserDescription(user.getName(), List.copyOf(user.getMechanismsList())))
@@ -88,7 +81,7 @@ public final class SecurityAdmin {
 
     /** Adds 1 to 1,000 ACLs atomically, and returns those that the last attempt found missing. Needs ALTER. */
     public List<AclBinding> createAcls(Collection<AclBinding> acls) {
-        return bindings(call(
+        return bindings(calls.call(
                         SecurityServiceGrpc.getCreateAclsMethod(),
                         CreateAclsRequest.newBuilder()
                                 .addAllAcls(messages(acls))
@@ -98,7 +91,7 @@ public final class SecurityAdmin {
 
     /** Removes 1 to 1,000 ACLs atomically, and returns those that the last attempt found. Needs ALTER. */
     public List<AclBinding> deleteAcls(Collection<AclBinding> acls) {
-        return bindings(call(
+        return bindings(calls.call(
                         SecurityServiceGrpc.getDeleteAclsMethod(),
                         DeleteAclsRequest.newBuilder()
                                 .addAllFilters(messages(acls))
@@ -108,16 +101,12 @@ public final class SecurityAdmin {
 
     /** Returns all ACLs, sorted by principal and resource. Needs DESCRIBE. */
     public List<AclBinding> listAcls() {
-        List<AclBinding> acls = new ArrayList<>();
-        String token = "";
-        do {
-            ListAclsResponse page = call(
-                    SecurityServiceGrpc.getListAclsMethod(),
-                    ListAclsRequest.newBuilder().setPageToken(token).build());
-            acls.addAll(bindings(page.getAclsList()));
-            token = page.getNextPageToken();
-        } while (!token.isEmpty());
-        return acls;
+        return BrokerCalls.allPages(
+                token -> calls.call(
+                        SecurityServiceGrpc.getListAclsMethod(),
+                        ListAclsRequest.newBuilder().setPageToken(token).build()),
+                ListAclsResponse::getNextPageToken,
+                page -> bindings(page.getAclsList()).stream());
     }
 
     /** Changes the rates that are present. Needs ALTER_CONFIGS. */
@@ -125,7 +114,7 @@ public final class SecurityAdmin {
         QuotaEntry.Builder message = QuotaEntry.newBuilder().setPrincipal(quota.principal());
         quota.produceBytesPerSecond().ifPresent(message::setProduceBytesPerSecond);
         quota.fetchBytesPerSecond().ifPresent(message::setFetchBytesPerSecond);
-        call(
+        calls.call(
                 SecurityServiceGrpc.getSetQuotaMethod(),
                 SetQuotaRequest.newBuilder().setQuota(message).build());
     }
@@ -137,7 +126,8 @@ public final class SecurityAdmin {
 
     /** Returns the quotas, sorted by principal. Needs DESCRIBE_CONFIGS. */
     public List<ClientQuota> listQuotas() {
-        return call(SecurityServiceGrpc.getListQuotasMethod(), ListQuotasRequest.getDefaultInstance())
+        return calls
+                .call(SecurityServiceGrpc.getListQuotasMethod(), ListQuotasRequest.getDefaultInstance())
                 .getQuotasList()
                 .stream()
                 .map(quota -> new ClientQuota(
@@ -185,13 +175,5 @@ public final class SecurityAdmin {
                 .orElseThrow(() -> new UnsupportedVersionException(
                         "the cluster has an ACL with an unknown " + type.getSimpleName() + "; upgrade this client",
                         false));
-    }
-
-    private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
-        try {
-            return calls.call(method, request).response();
-        } catch (BrokerCalls.RejectedException rejected) {
-            throw rejected.toException();
-        }
     }
 }

@@ -2,20 +2,17 @@ package dev.balsa.client.admin;
 
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TransactionalIdNotFoundException;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.proto.v1.AbortTransactionRequest;
 import dev.balsa.proto.v1.DescribeTransactionRequest;
 import dev.balsa.proto.v1.ListTransactionsRequest;
 import dev.balsa.proto.v1.ListTransactionsResponse;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
-import io.grpc.MethodDescriptor;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
 /** Administers transactions. Calls block, retry and fail like those of {@link BalsaAdmin}. Thread-safe. */
 public final class TransactionAdmin {
-    private static final int MAX_PAGES = 10_000;
-
     private final BrokerCalls calls;
 
     TransactionAdmin(BrokerCalls calls) {
@@ -28,19 +25,14 @@ public final class TransactionAdmin {
      * @throws BalsaException if a coordinator is unreachable; the list is never partial
      */
     public List<TransactionDescription> list() {
-        List<TransactionDescription> transactions = new ArrayList<>();
-        String after = "";
-        for (int pages = 0; pages < MAX_PAGES; pages++) {
-            ListTransactionsResponse response = call(
-                    TransactionServiceGrpc.getListTransactionsMethod(),
-                    ListTransactionsRequest.newBuilder().setStartAfter(after).build());
-            response.getTransactionsList().forEach(message -> transactions.add(description(message)));
-            after = response.getNextStartAfter();
-            if (after.isEmpty()) {
-                return transactions;
-            }
-        }
-        throw new BalsaException("INTERNAL", "transaction listing exceeded the page limit", false, true, null);
+        return BrokerCalls.allPages(
+                after -> calls.call(
+                        TransactionServiceGrpc.getListTransactionsMethod(),
+                        ListTransactionsRequest.newBuilder()
+                                .setStartAfter(after)
+                                .build()),
+                ListTransactionsResponse::getNextStartAfter,
+                page -> page.getTransactionsList().stream().map(TransactionAdmin::description));
     }
 
     /** @throws TransactionalIdNotFoundException if the id was never initialized, or has expired */
@@ -48,7 +40,7 @@ public final class TransactionAdmin {
         DescribeTransactionRequest request = DescribeTransactionRequest.newBuilder()
                 .setTransactionalId(transactionalId)
                 .build();
-        return description(call(TransactionServiceGrpc.getDescribeTransactionMethod(), request)
+        return description(calls.call(TransactionServiceGrpc.getDescribeTransactionMethod(), request)
                 .getTransaction());
     }
 
@@ -62,7 +54,8 @@ public final class TransactionAdmin {
         AbortTransactionRequest request = AbortTransactionRequest.newBuilder()
                 .setTransactionalId(transactionalId)
                 .build();
-        return call(TransactionServiceGrpc.getAbortTransactionMethod(), request).getAborted();
+        return calls.call(TransactionServiceGrpc.getAbortTransactionMethod(), request)
+                .getAborted();
     }
 
     private static TransactionDescription description(dev.balsa.proto.v1.TransactionDescription message) {
@@ -76,10 +69,10 @@ public final class TransactionAdmin {
                 message.getUpdatedAtMs(),
                 message.getCoordinatorId(),
                 message.getPartitionsList().stream()
-                        .map(GroupResponseMapper::partition)
+                        .map(PartitionMessages::fromProto)
                         .toList(),
                 message.getAwaitingMarkersList().stream()
-                        .map(GroupResponseMapper::partition)
+                        .map(PartitionMessages::fromProto)
                         .toList());
     }
 
@@ -93,13 +86,5 @@ public final class TransactionAdmin {
             case TRANSACTION_STATE_COMPLETE_ABORT -> TransactionState.COMPLETE_ABORT;
             case TRANSACTION_STATE_UNSPECIFIED, UNRECOGNIZED -> TransactionState.UNKNOWN;
         };
-    }
-
-    private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
-        try {
-            return calls.call(method, request).response();
-        } catch (BrokerCalls.RejectedException rejected) {
-            throw rejected.toException();
-        }
     }
 }

@@ -6,6 +6,7 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.group.CoordinatorCalls;
 import dev.balsa.client.group.CoordinatorCalls.Retry;
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.client.net.Timeouts;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.client.net.UnaryCalls.Outcome;
@@ -96,9 +97,7 @@ final class CommittedOffsets implements ConsumerEventLoop.Task {
                 .setRequireStable(true)
                 .setNoForward(true);
         for (TopicPartition partition : partitions) {
-            request.addPartitions(dev.balsa.proto.v1.TopicPartition.newBuilder()
-                    .setTopic(partition.topic())
-                    .setPartition(partition.partition()));
+            request.addPartitions(PartitionMessages.toProto(partition));
         }
         calls.start(
                 OffsetServiceGrpc.getFetchOffsetsMethod(),

@@ -6,6 +6,7 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.group.CoordinatorCalls;
 import dev.balsa.client.group.CoordinatorCalls.Retry;
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.client.net.Timeouts;
 import dev.balsa.client.net.UnaryCalls.Outcome;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
@@ -191,9 +192,7 @@ final class Committer implements ConsumerEventLoop.Task {
     private OffsetCommit toProto(TopicPartition partition, OffsetAndMetadata offset) {
         AssignedPartition assigned = assignment.find(partition);
         OffsetCommit.Builder commit = OffsetCommit.newBuilder()
-                .setTarget(dev.balsa.proto.v1.TopicPartition.newBuilder()
-                        .setTopic(partition.topic())
-                        .setPartition(partition.partition()))
+                .setTarget(PartitionMessages.toProto(partition))
                 .setTopicId(assigned == null || !assigned.isTopicConfirmed() ? "" : assigned.topicId())
                 .setOffset(offset.offset())
                 .setMetadata(offset.metadata());

@@ -8,6 +8,7 @@ import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.IsolationLevels;
 import dev.balsa.client.net.Leader;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.client.net.Timeouts;
 import dev.balsa.client.net.TopicNames;
 import dev.balsa.client.net.UnaryCalls.Outcome;
@@ -230,9 +231,7 @@ final class Fetcher {
             Leader leader = context.metadata().leader(partition.partition());
             epochs.add(leader == null ? 0 : leader.epoch());
             request.addPartitions(FetchPartition.newBuilder()
-                    .setTarget(dev.balsa.proto.v1.TopicPartition.newBuilder()
-                            .setTopic(partition.partition().topic())
-                            .setPartition(partition.partition().partition()))
+                    .setTarget(PartitionMessages.toProto(partition.partition()))
                     .setTopicId(partition.topicId())
                     .setOffset(partition.nextFetchOffset())
                     .setMaxBytes(Math.min(maxBytes, context.settings().partitionMaxBytes())));

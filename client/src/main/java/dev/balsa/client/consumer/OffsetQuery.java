@@ -1,6 +1,7 @@
 package dev.balsa.client.consumer;
 
 import dev.balsa.client.TopicPartition;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.proto.v1.ListOffsetsPartition;
 
 /** The offset that a ListOffsets request looks up. */
@@ -15,11 +16,8 @@ sealed interface OffsetQuery {
     record Timestamp(long timestampMs) implements OffsetQuery {}
 
     default ListOffsetsPartition toProto(TopicPartition partition, String topicId) {
-        ListOffsetsPartition.Builder builder = ListOffsetsPartition.newBuilder()
-                .setTopicId(topicId)
-                .setTarget(dev.balsa.proto.v1.TopicPartition.newBuilder()
-                        .setTopic(partition.topic())
-                        .setPartition(partition.partition()));
+        ListOffsetsPartition.Builder builder =
+                ListOffsetsPartition.newBuilder().setTopicId(topicId).setTarget(PartitionMessages.toProto(partition));
         if (this instanceof Timestamp at) {
             builder.setTimestampMs(at.timestampMs());
         } else if (this instanceof Earliest) {

@@ -5,6 +5,7 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.net.BrokerChannels;
 import dev.balsa.client.net.BrokerFailure;
 import dev.balsa.client.net.Inbox;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.client.producer.BatchOutcome.Result;
 import dev.balsa.client.producer.SentRequest.Slot;
 import dev.balsa.proto.v1.Appended;
@@ -229,9 +230,7 @@ final class BrokerSender implements ProduceStream.Listener {
     private static PartitionWrite write(Slot slot) {
         TopicPartition partition = slot.owner().partition();
         return PartitionWrite.newBuilder()
-                .setTarget(dev.balsa.proto.v1.TopicPartition.newBuilder()
-                        .setTopic(partition.topic())
-                        .setPartition(partition.partition()))
+                .setTarget(PartitionMessages.toProto(partition))
                 // Zero-copy is safe: batch bytes are immutable, and restamping copies them.
                 .setEncodedBatch(UnsafeByteOperations.unsafeWrap(slot.batch().bytes()))
                 .setResume(slot.owner().takeResume())

@@ -7,6 +7,7 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.consumer.ConsumerGroupMetadata;
 import dev.balsa.client.consumer.OffsetAndMetadata;
 import dev.balsa.client.net.BrokerFailure;
+import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.client.producer.TransactionState.Operation;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.OffsetCommit;
@@ -62,9 +63,7 @@ final class TransactionCalls {
         }
         offsets.forEach((partition, offset) -> {
             OffsetCommit.Builder commit = OffsetCommit.newBuilder()
-                    .setTarget(dev.balsa.proto.v1.TopicPartition.newBuilder()
-                            .setTopic(partition.topic())
-                            .setPartition(partition.partition()))
+                    .setTarget(PartitionMessages.toProto(partition))
                     .setOffset(offset.offset())
                     .setMetadata(offset.metadata());
             offset.leaderEpoch().ifPresent(commit::setLeaderEpoch);
