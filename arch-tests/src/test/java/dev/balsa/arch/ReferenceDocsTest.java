@@ -60,7 +60,7 @@ class ReferenceDocsTest {
                     code(option.key()),
                     code(option.format(defaults.valueOf(option, Map.of()))),
                     option.range(),
-                    describe(option)));
+                    option.doc()));
         }
         check(CONFIGURATION, "topic", table);
     }
@@ -124,29 +124,6 @@ class ReferenceDocsTest {
             table.append(row(constant.group(3), constant.group(1)));
         }
         check(ERRORS, "exit codes", table);
-    }
-
-    private static String describe(TopicOption option) {
-        return switch (option) {
-            case RETENTION_MS -> "Age, by append time, after which records are deleted.";
-            case RETENTION_BYTES -> "Partition size above which the oldest segments are deleted.";
-            case SEGMENT_BYTES -> "Size at which a segment is rolled.";
-            case SEGMENT_MS -> "Age of its oldest record at which a segment is rolled.";
-            case MAX_MESSAGE_BYTES ->
-                "Largest record batch, after compression; at most half of journal.file.bytes. Defaults to the broker's message.max.bytes.";
-            case MESSAGE_TIMESTAMP_TYPE ->
-                "Whether records keep the producer's timestamp or get the leader's append time.";
-            case MESSAGE_TIMESTAMP_AFTER_MAX_MS -> "How far a CreateTime timestamp may be ahead of the cluster's time.";
-            case CLEANUP_POLICY ->
-                "Whether retention deletes old records, and whether [compaction](../guides/compaction.md) removes superseded ones.";
-            case DELETE_RETENTION_MS ->
-                "How long a tombstone stays after compaction has removed the values of its key.";
-            case MIN_COMPACTION_LAG_MS -> "Age below which a record is not compacted.";
-            case MAX_COMPACTION_LAG_MS ->
-                "Age at which a record is compacted regardless of the dirty ratio, also on an idle partition.";
-            case MIN_CLEANABLE_DIRTY_RATIO ->
-                "Share of a partition's bytes that must be ready for compaction before it starts.";
-        };
     }
 
     private static String options(List<ConfigKey<?>> keys) {

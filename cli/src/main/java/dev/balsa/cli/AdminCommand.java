@@ -4,6 +4,7 @@ import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 
 /** A command that administers the cluster of its connection options. It succeeds unless {@link #run} throws. */
 public abstract class AdminCommand implements Callable<Integer> {

@@ -42,7 +42,7 @@ public final class Json {
         return CAMEL_CASE.toJsonTree(value);
     }
 
-    /** Returns one object with the members of all these records or maps. Of two with the same key, the first is kept. */
+    /** Merges records or maps into one object. Of two members with the same key, the first is kept. */
     public static JsonObject object(Object... parts) {
         JsonObject object = new JsonObject();
         for (Object part : parts) {

@@ -1,20 +1,18 @@
 package dev.balsa.console;
 
-import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.group.GroupApi;
-import dev.balsa.broker.api.group.GroupLag;
-import dev.balsa.broker.api.group.PartitionPositions;
-import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
-import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.Rebalance;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.proto.v1.GetGroupLagRequest;
+import dev.balsa.proto.v1.GetGroupLagResponse;
 import dev.balsa.proto.v1.GroupState;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.ListGroupsResponse;
+import dev.balsa.proto.v1.PartitionLag;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -46,10 +44,10 @@ final class GroupRoutes {
     record MemberBody(
             MemberProfile profile, boolean away, int assigned, int revoking, int awaited, long sinceHeartbeatMs) {}
 
-    record LagBody(long lagRecords, long lagMs, int uncountedPartitions, List<PartitionLag> partitions) {}
+    record LagBody(long lagRecords, long lagMs, int uncountedPartitions, List<PartitionBody> partitions) {}
 
     /** @param error why the end offset and lag are missing */
-    record PartitionLag(
+    record PartitionBody(
             PartitionId id,
             @Nullable String owner,
             @Nullable Long committed,
@@ -103,33 +101,25 @@ final class GroupRoutes {
     }
 
     static LagBody lag(Call call) throws FailureException {
-        GroupLag lag =
-                call.await(call.api().offsets().lag(call.context(), call.query().text("group"), List.of()));
+        var request = GetGroupLagRequest.newBuilder()
+                .setGroup(call.query().text("group"))
+                .build();
+        GetGroupLagResponse lag = call.await(call.api().offsets().lag(call.context(), request));
         return new LagBody(
-                lag.lagRecords(),
-                lag.lagMs(),
-                lag.uncountedPartitions(),
-                lag.partitions().stream().map(GroupRoutes::partition).toList());
+                lag.getLagRecords(),
+                lag.getLagMs(),
+                lag.getUncountedPartitions(),
+                lag.getPartitionsList().stream().map(GroupRoutes::partition).toList());
     }
 
-    private static PartitionLag partition(GroupLag.Partition partition) {
-        PartitionId id = partition.offset().partition();
-        Member member = partition.owner();
-        String owner = member == null ? null : member.id();
-        CommittedOffset offset = partition.offset().committed();
-        Long committed = offset == null ? null : offset.offset();
-        return switch (partition.position()) {
-            case Result.Ok<PartitionPositions.Position>(var log) ->
-                new PartitionLag(
-                        id,
-                        owner,
-                        committed,
-                        log.highWatermark(),
-                        offset == null ? null : partition.lagRecords(),
-                        null);
-            case Result.Failed<PartitionPositions.Position>(Failure failure) ->
-                new PartitionLag(id, owner, committed, null, null, failure.message());
-        };
+    private static PartitionBody partition(PartitionLag lag) {
+        return new PartitionBody(
+                CommonMessages.partition(lag.getTarget()),
+                lag.getMemberId().isEmpty() ? null : lag.getMemberId(),
+                lag.hasCommittedOffset() ? lag.getCommittedOffset() : null,
+                lag.hasError() ? null : lag.getHighWatermark(),
+                lag.hasError() || !lag.hasCommittedOffset() ? null : lag.getLagRecords(),
+                lag.hasError() ? lag.getError().getMessage() : null);
     }
 
     private static String name(GroupState state) {

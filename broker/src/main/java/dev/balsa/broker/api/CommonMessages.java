@@ -1,11 +1,16 @@
 package dev.balsa.broker.api;
 
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.proto.v1.LeaderHint;
+import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.proto.v1.TopicPartition;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 
-/** Maps the messages that both client and peer RPCs use. */
+/** Maps the small messages that many requests and responses contain. */
 public final class CommonMessages {
     private CommonMessages() {}
 
@@ -27,5 +32,34 @@ public final class CommonMessages {
     /** Reads an {@code optional} field. */
     public static OptionalLong optional(boolean isSet, long value) {
         return isSet ? OptionalLong.of(value) : OptionalLong.empty();
+    }
+
+    /** Maps the failure of one partition. */
+    public static PartitionError toPartitionError(Failure failure) {
+        PartitionError.Builder error = PartitionError.newBuilder()
+                .setCode(failure.reason().code().value())
+                .setReason(failure.reason().name())
+                .setMessage(failure.message())
+                .setRetryAfterMs(failure.retryAfterMs())
+                .setDefinitelyNotWritten(failure.definitelyNotWritten())
+                .putAllMetadata(failure.metadata());
+        LeaderAddress leader = failure.leader();
+        if (leader != null) {
+            error.setLeader(toHint(leader));
+        }
+        return error.build();
+    }
+
+    public static LeaderHint toHint(LeaderAddress leader) {
+        return LeaderHint.newBuilder()
+                .setLeaderId(leader.leaderId())
+                .setEndpoint(leader.endpoint())
+                .setLeaderEpoch(leader.leaderEpoch())
+                .build();
+    }
+
+    /** Returns a callback that stores a failure in the error field of a message. */
+    public static Consumer<Failure> into(Consumer<PartitionError> setter) {
+        return failure -> setter.accept(toPartitionError(failure));
     }
 }

@@ -1,5 +1,5 @@
 /**
- * The application layer: all client request logic, on plain Java types. A front end (such as gRPC) decodes a
+ * The application layer: all client request logic, independent of any transport. A front end (such as gRPC) decodes a
  * request, calls one of the {@code *Api} classes with a {@link dev.balsa.broker.api.RequestContext}, and encodes
  * the result. {@link dev.balsa.broker.api.BrokerApi} holds them all; each lives in the subpackage of its feature.
  *

@@ -3,11 +3,15 @@ package dev.balsa.broker.config;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.config.ConfigType;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /** Defines the broker options for TLS and authentication. */
 public final class TlsKeys {
+    /** Filled while the constants are initialized. */
+    private static final List<ConfigKey<?>> DECLARED = new ArrayList<>();
+
     public static final ConfigKey<Optional<Path>> CERTIFICATE = file(
             "ssl.certificate.location",
             "PEM file with this node's certificate, followed by any intermediate CAs. If set, every listener requires TLS.");
@@ -15,7 +19,7 @@ public final class TlsKeys {
             file("ssl.key.location", "PEM file with the unencrypted RSA or ECDSA key of ssl.certificate.location.");
     public static final ConfigKey<Optional<Path>> CLIENT_CA = file(
             "ssl.ca.location", "PEM file with the CAs of client certificates. Required for the method certificate.");
-    public static final ConfigKey<Integer> RELOAD_INTERVAL_MS = new ConfigKey<>(
+    public static final ConfigKey<Integer> RELOAD_INTERVAL_MS = key(
             "ssl.reload.interval.ms",
             ConfigType.number(10, 86_400_000),
             "5000",
@@ -28,54 +32,46 @@ public final class TlsKeys {
                     + " advertised peer host. Defaults to ssl.certificate.location.");
     public static final ConfigKey<Optional<Path>> PEER_KEY =
             file("peer.ssl.key.location", "PEM file with the key of peer.ssl.certificate.location.");
-    public static final ConfigKey<List<String>> PEER_NAMES = new ConfigKey<>(
+    public static final ConfigKey<List<String>> PEER_NAMES = key(
             "peer.ssl.allowed.names",
             ConfigType.list(ConfigType.text(253)),
             "",
             "Common names of the brokers' certificates. If empty, any certificate from peer.ssl.ca.location is a"
                     + " broker's, unless ssl.ca.location also trusts it.");
-    public static final ConfigKey<Boolean> HTTP_ENABLE = new ConfigKey<>(
+    public static final ConfigKey<Boolean> HTTP_ENABLE = key(
             "http.ssl.enable",
             ConfigType.flag(),
             "true",
             "Whether the HTTP listener uses TLS if the other listeners do. Disable it only behind a proxy that adds TLS.");
-    public static final ConfigKey<List<AuthenticationMethod>> METHODS = new ConfigKey<>(
+    public static final ConfigKey<List<AuthenticationMethod>> METHODS = key(
             "authentication.methods",
             ConfigType.list(ConfigType.choice(AuthenticationMethod.class)),
             "anonymous",
             "The accepted kinds of client credentials. All but anonymous need TLS.");
-    public static final ConfigKey<String> JWKS_URL = new ConfigKey<>(
+    public static final ConfigKey<String> JWKS_URL = key(
             "jwt.jwks.url",
             ConfigType.text(2_048),
             "",
             "The https: or file: URL of the keys that sign tokens. They are cached for 5 minutes, and read again for an unknown key id.");
     public static final ConfigKey<String> JWT_ISSUER =
-            new ConfigKey<>("jwt.issuer", ConfigType.text(2_048), "", "The iss claim that a token must have.");
-    public static final ConfigKey<String> JWT_AUDIENCE = new ConfigKey<>(
-            "jwt.audience", ConfigType.text(2_048), "", "A value that the aud claim of a token must contain.");
+            key("jwt.issuer", ConfigType.text(2_048), "", "The iss claim that a token must have.");
+    public static final ConfigKey<String> JWT_AUDIENCE =
+            key("jwt.audience", ConfigType.text(2_048), "", "A value that the aud claim of a token must contain.");
     public static final ConfigKey<String> JWT_PRINCIPAL_CLAIM =
-            new ConfigKey<>("jwt.principal.claim", ConfigType.text(255), "sub", "The claim that holds the user name.");
+            key("jwt.principal.claim", ConfigType.text(255), "sub", "The claim that holds the user name.");
 
-    /** In display order. */
-    static final List<ConfigKey<?>> ALL = List.of(
-            CERTIFICATE,
-            KEY,
-            CLIENT_CA,
-            RELOAD_INTERVAL_MS,
-            PEER_CA,
-            PEER_CERTIFICATE,
-            PEER_KEY,
-            PEER_NAMES,
-            HTTP_ENABLE,
-            METHODS,
-            JWKS_URL,
-            JWT_ISSUER,
-            JWT_AUDIENCE,
-            JWT_PRINCIPAL_CLAIM);
+    /** All options, in the order of their declaration. */
+    static final List<ConfigKey<?>> ALL = List.copyOf(DECLARED);
 
     private TlsKeys() {}
 
+    private static <T> ConfigKey<T> key(String name, ConfigType<T> type, String defaultText, String doc) {
+        ConfigKey<T> key = new ConfigKey<>(name, type, defaultText, doc);
+        DECLARED.add(key);
+        return key;
+    }
+
     private static ConfigKey<Optional<Path>> file(String name, String doc) {
-        return new ConfigKey<>(name, ConfigType.optional(ConfigType.ofText("a path", Path::of)), "", doc);
+        return key(name, ConfigType.optional(ConfigType.ofText("a path", Path::of)), "", doc);
     }
 }

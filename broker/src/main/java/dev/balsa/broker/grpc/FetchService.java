@@ -12,7 +12,6 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.FetchClient;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
@@ -136,7 +135,8 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                         for (int i = 0; i < results.size(); i++) {
                             ListedOffset.Builder offset = ListedOffset.newBuilder()
                                     .setTarget(request.getPartitions(i).getTarget());
-                            results.get(i).match(found -> setFound(offset, found), GrpcErrors.into(offset::setError));
+                            results.get(i)
+                                    .match(found -> setFound(offset, found), CommonMessages.into(offset::setError));
                             response.addOffsets(offset);
                         }
                         return response.build();
@@ -242,7 +242,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 }
                 partition.setData(data);
             } catch (FailureException e) {
-                partition.setError(GrpcErrors.toPartitionError(e.failure()));
+                partition.setError(CommonMessages.toPartitionError(e.failure()));
             }
             response.addPartitions(partition);
         }

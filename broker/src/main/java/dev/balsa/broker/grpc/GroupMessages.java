@@ -2,8 +2,6 @@ package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.group.GroupApi;
-import dev.balsa.broker.api.group.GroupLag;
-import dev.balsa.broker.api.group.GroupOffset;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
@@ -16,11 +14,9 @@ import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.DescribeGroupResponse;
-import dev.balsa.proto.v1.GetGroupLagResponse;
 import dev.balsa.proto.v1.GroupHeartbeatRequest;
 import dev.balsa.proto.v1.GroupHeartbeatResponse;
 import dev.balsa.proto.v1.GroupMember;
@@ -29,12 +25,10 @@ import dev.balsa.proto.v1.GroupPartitionsList;
 import dev.balsa.proto.v1.GroupRebalance;
 import dev.balsa.proto.v1.GroupSubscription;
 import dev.balsa.proto.v1.OffsetCommit;
-import dev.balsa.proto.v1.PartitionLag;
 import dev.balsa.proto.v1.RebalanceCause;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -164,44 +158,13 @@ final class GroupMessages {
                 .setGroupEpoch(group.epoch())
                 .setAssignor(group.assignor())
                 .setProtocolType(group.protocolType())
-                .setCoordinator(GrpcErrors.toHint(description.coordinator()));
+                .setCoordinator(CommonMessages.toHint(description.coordinator()));
         for (Member member : description.members()) {
             response.addMembers(
                     member(member, description.sinceHeartbeatMs().getOrDefault(member.id(), 0L), topicNames));
         }
         if (includeHistory) {
             group.history().forEach(rebalance -> response.addHistory(rebalance(rebalance)));
-        }
-        return response.build();
-    }
-
-    static GetGroupLagResponse lag(String group, GroupLag lag) {
-        GetGroupLagResponse.Builder response = GetGroupLagResponse.newBuilder()
-                .setGroup(group)
-                .setAsOfMs(lag.asOfMs())
-                .setLagRecords(lag.lagRecords())
-                .setLagMs(lag.lagMs())
-                .setUncountedPartitions(lag.uncountedPartitions());
-        for (GroupLag.Partition partition : lag.partitions()) {
-            GroupOffset offset = partition.offset();
-            PartitionLag.Builder message = response.addPartitionsBuilder()
-                    .setTarget(CommonMessages.target(offset.partition()))
-                    .setTopicId(Objects.toString(offset.topicId(), ""))
-                    .setLagRecords(partition.lagRecords());
-            Member owner = partition.owner();
-            if (owner != null) {
-                message.setMemberId(owner.id()).setClientId(owner.profile().clientId());
-            }
-            if (offset.committed() != null) {
-                message.setCommittedOffset(offset.committed().offset());
-            }
-            partition
-                    .position()
-                    .match(
-                            log -> message.setLogStartOffset(log.logStartOffset())
-                                    .setHighWatermark(log.highWatermark())
-                                    .setLagMs(log.ageMs()),
-                            GrpcErrors.into(message::setError));
         }
         return response.build();
     }

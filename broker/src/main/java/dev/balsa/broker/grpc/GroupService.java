@@ -1,6 +1,7 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.group.GroupApi;
@@ -8,15 +9,12 @@ import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.peer.Forwarder;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.v1.DeleteGroupRequest;
 import dev.balsa.proto.v1.DeleteGroupResponse;
 import dev.balsa.proto.v1.DescribeGroupRequest;
 import dev.balsa.proto.v1.DescribeGroupResponse;
 import dev.balsa.proto.v1.FindCoordinatorRequest;
 import dev.balsa.proto.v1.FindCoordinatorResponse;
-import dev.balsa.proto.v1.GetGroupLagRequest;
-import dev.balsa.proto.v1.GetGroupLagResponse;
 import dev.balsa.proto.v1.GroupHeartbeatRequest;
 import dev.balsa.proto.v1.GroupHeartbeatResponse;
 import dev.balsa.proto.v1.GroupServiceGrpc;
@@ -48,7 +46,7 @@ final class GroupService implements BindableService {
                 .add(GroupServiceGrpc.getLeaveGroupMethod(), forwarder, this::leaveGroup)
                 .add(GroupServiceGrpc.getListGroupsMethod(), api::list)
                 .add(GroupServiceGrpc.getDescribeGroupMethod(), forwarder, this::describeGroup)
-                .add(GroupServiceGrpc.getGetGroupLagMethod(), forwarder, this::getGroupLag)
+                .add(GroupServiceGrpc.getGetGroupLagMethod(), forwarder, offsets::lag)
                 .add(GroupServiceGrpc.getDeleteGroupMethod(), forwarder, this::deleteGroup)
                 .build();
     }
@@ -57,7 +55,7 @@ final class GroupService implements BindableService {
             RequestContext call, FindCoordinatorRequest request) {
         return api.findCoordinator(call, request.getGroup())
                 .thenApply(coordinator -> FindCoordinatorResponse.newBuilder()
-                        .setCoordinator(GrpcErrors.toHint(coordinator.leader()))
+                        .setCoordinator(CommonMessages.toHint(coordinator.leader()))
                         .setPartition(coordinator.partition())
                         .setClusterId(identity.clusterId())
                         .build());
@@ -92,11 +90,6 @@ final class GroupService implements BindableService {
     private CompletableFuture<DescribeGroupResponse> describeGroup(RequestContext call, DescribeGroupRequest request) {
         return api.describe(call, request.getGroup())
                 .thenApply(group -> GroupMessages.description(group, request.getIncludeHistory(), api::topicName));
-    }
-
-    private CompletableFuture<GetGroupLagResponse> getGroupLag(RequestContext call, GetGroupLagRequest request) {
-        return offsets.lag(call, request.getGroup(), request.getTopicsList())
-                .thenApply(lag -> GroupMessages.lag(request.getGroup(), lag));
     }
 
     private CompletableFuture<DeleteGroupResponse> deleteGroup(RequestContext call, DeleteGroupRequest request) {

@@ -1,9 +1,9 @@
 package dev.balsa.broker.grpc;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.v1.PartitionMetadata;
 import dev.balsa.proto.v1.TopicMetadata;
 
@@ -20,7 +20,7 @@ record MetadataMessages(MetadataApi api) {
     PartitionMetadata partition(PartitionImage partition) {
         PartitionMetadata.Builder message = PartitionMetadata.newBuilder()
                 .setPartition(partition.partition())
-                .setLeader(GrpcErrors.toHint(api.leader(partition)))
+                .setLeader(CommonMessages.toHint(api.leader(partition)))
                 .addAllTargetReplicas(partition.target());
         partition.replicas().forEach(replica -> message.addReplicas(replica.brokerId()));
         return message.build();

@@ -1,11 +1,11 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
@@ -56,8 +56,9 @@ final class MetadataService implements BindableService {
         }
         view.topics().forEach(topic -> response.addTopics(messages.topic(topic)));
         creationErrors.forEach(
-                (name, failure) -> response.putCreationErrors(name, GrpcErrors.toPartitionError(failure)));
-        view.errors().forEach((name, failure) -> response.putTopicErrors(name, GrpcErrors.toPartitionError(failure)));
+                (name, failure) -> response.putCreationErrors(name, CommonMessages.toPartitionError(failure)));
+        view.errors()
+                .forEach((name, failure) -> response.putTopicErrors(name, CommonMessages.toPartitionError(failure)));
         if (request.getAllowAutoTopicCreation()) {
             response.putAllCreationErrors(response.getTopicErrorsMap());
         }

@@ -6,16 +6,13 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.group.GroupOffset;
 import dev.balsa.broker.api.group.OffsetApi;
-import dev.balsa.broker.api.group.OffsetReset;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.peer.Forwarder;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.peer.protocol.TransactionMessages;
-import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.CommitOffsetsResponse;
 import dev.balsa.proto.v1.DeleteOffsetsRequest;
@@ -24,9 +21,6 @@ import dev.balsa.proto.v1.FetchOffsetsRequest;
 import dev.balsa.proto.v1.FetchOffsetsResponse;
 import dev.balsa.proto.v1.FetchedOffset;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
-import dev.balsa.proto.v1.ResetOffset;
-import dev.balsa.proto.v1.ResetOffsetsRequest;
-import dev.balsa.proto.v1.ResetOffsetsResponse;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import java.util.Collections;
@@ -52,7 +46,7 @@ final class OffsetService implements BindableService {
         return new ServiceBuilder(OffsetServiceGrpc.getServiceDescriptor(), identity)
                 .add(OffsetServiceGrpc.getCommitOffsetsMethod(), forwarder, this::commitOffsets)
                 .add(OffsetServiceGrpc.getFetchOffsetsMethod(), forwarder, this::fetchOffsets)
-                .add(OffsetServiceGrpc.getResetOffsetsMethod(), forwarder, this::resetOffsets)
+                .add(OffsetServiceGrpc.getResetOffsetsMethod(), forwarder, api::reset)
                 .add(OffsetServiceGrpc.getDeleteOffsetsMethod(), forwarder, this::deleteOffsets)
                 .build();
     }
@@ -64,7 +58,7 @@ final class OffsetService implements BindableService {
             for (int i = 0; i < request.getOffsetsCount(); i++) {
                 var offset = response.addOffsetsBuilder()
                         .setTarget(request.getOffsets(i).getTarget());
-                errors.get(i).ifPresent(GrpcErrors.into(offset::setError));
+                errors.get(i).ifPresent(CommonMessages.into(offset::setError));
             }
             return response.build();
         });
@@ -99,11 +93,6 @@ final class OffsetService implements BindableService {
                 .thenApply(OffsetService::fetchResponse);
     }
 
-    private CompletableFuture<ResetOffsetsResponse> resetOffsets(RequestContext call, ResetOffsetsRequest request)
-            throws FailureException {
-        return api.reset(call, reset(request)).thenApply(OffsetService::resetResponse);
-    }
-
     private CompletableFuture<DeleteOffsetsResponse> deleteOffsets(RequestContext call, DeleteOffsetsRequest request) {
         List<PartitionId> partitions = CommonMessages.partitions(request.getPartitionsList());
         return api.delete(call, request.getGroup(), partitions, request.getSerializedSize())
@@ -111,7 +100,7 @@ final class OffsetService implements BindableService {
                     DeleteOffsetsResponse.Builder response = DeleteOffsetsResponse.newBuilder();
                     for (int i = 0; i < errors.size(); i++) {
                         var offset = response.addOffsetsBuilder().setTarget(request.getPartitions(i));
-                        errors.get(i).ifPresent(GrpcErrors.into(offset::setError));
+                        errors.get(i).ifPresent(CommonMessages.into(offset::setError));
                     }
                     return response.build();
                 });
@@ -124,7 +113,7 @@ final class OffsetService implements BindableService {
             FetchedOffset.Builder message = response.addOffsetsBuilder()
                     .setTarget(CommonMessages.target(offset.partition()))
                     .setTopicId(Objects.toString(offset.topicId(), ""));
-            Optional.ofNullable(fetched.error()).ifPresent(GrpcErrors.into(message::setError));
+            Optional.ofNullable(fetched.error()).ifPresent(CommonMessages.into(message::setError));
             CommittedOffset committed = offset.committed();
             if (committed != null) {
                 message.setOffset(committed.offset())
@@ -134,49 +123,6 @@ final class OffsetService implements BindableService {
                     message.setLeaderEpoch(committed.leaderEpoch());
                 }
             }
-        }
-        return response.build();
-    }
-
-    private static OffsetReset reset(ResetOffsetsRequest request) throws FailureException {
-        return switch (request.getToCase()) {
-            case EARLIEST -> reset(request, OffsetReset.Strategy.EARLIEST, 0);
-            case LATEST -> reset(request, OffsetReset.Strategy.LATEST, 0);
-            case OFFSET -> reset(request, OffsetReset.Strategy.OFFSET, request.getOffset());
-            case TIMESTAMP_MS -> reset(request, OffsetReset.Strategy.TIMESTAMP, request.getTimestampMs());
-            case DURATION_MS -> reset(request, OffsetReset.Strategy.DURATION, request.getDurationMs());
-            case SHIFT_BY -> reset(request, OffsetReset.Strategy.SHIFT, request.getShiftBy());
-            case CURRENT -> reset(request, OffsetReset.Strategy.CURRENT, 0);
-            case TO_NOT_SET ->
-                throw Failure.of(
-                                ErrorReason.INVALID_REQUEST,
-                                "the reset has no target; set earliest, latest, offset, timestamp_ms, duration_ms,"
-                                        + " shift_by or current")
-                        .toException();
-        };
-    }
-
-    private static OffsetReset reset(ResetOffsetsRequest request, OffsetReset.Strategy strategy, long value) {
-        List<PartitionId> partitions = CommonMessages.partitions(request.getPartitionsList());
-        return new OffsetReset(
-                request.getGroup(), request.getTopicsList(), partitions, strategy, value, request.getValidateOnly());
-    }
-
-    private static ResetOffsetsResponse resetResponse(List<OffsetReset.Change> changes) {
-        ResetOffsetsResponse.Builder response = ResetOffsetsResponse.newBuilder();
-        for (OffsetReset.Change change : changes) {
-            ResetOffset.Builder message = response.addOffsetsBuilder()
-                    .setTarget(CommonMessages.target(change.before().partition()));
-            CommittedOffset committed = change.before().committed();
-            if (committed != null) {
-                message.setOldOffset(committed.offset());
-            }
-            change.after()
-                    .match(
-                            after -> message.setNewOffset(after.offset())
-                                    .setLogStartOffset(after.logStartOffset())
-                                    .setHighWatermark(after.highWatermark()),
-                            GrpcErrors.into(message::setError));
         }
         return response.build();
     }

@@ -223,7 +223,7 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                         .setLogStartOffset(appended.logStartOffset())
                         .setReached(level(appended.reached()))
                         .setDuplicate(appended.duplicate())),
-                GrpcErrors.into(message::setError));
+                CommonMessages.into(message::setError));
         return message.build();
     }
 

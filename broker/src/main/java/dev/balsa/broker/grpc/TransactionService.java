@@ -1,13 +1,13 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.transaction.TransactionApi;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.peer.Forwarder;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.peer.protocol.TransactionMessages;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AbortTransactionRequest;
@@ -70,7 +70,7 @@ final class TransactionService implements BindableService {
             RequestContext call, FindTransactionCoordinatorRequest request) {
         return api.findCoordinator(call, request.getTransactionalId())
                 .thenApply(coordinator -> FindTransactionCoordinatorResponse.newBuilder()
-                        .setCoordinator(GrpcErrors.toHint(coordinator.leader()))
+                        .setCoordinator(CommonMessages.toHint(coordinator.leader()))
                         .setPartition(coordinator.partition())
                         .setClusterId(identity.clusterId())
                         .build());

@@ -9,18 +9,78 @@ import java.util.Optional;
  * A per-topic configuration option, with Kafka's name and meaning. Values are stored in the form of {@link #format}.
  */
 public enum TopicOption {
-    RETENTION_MS("retention.ms", -1, Long.MAX_VALUE, "milliseconds, -1 for no limit", false),
-    RETENTION_BYTES("retention.bytes", -1, Long.MAX_VALUE, "bytes of each partition, -1 for no limit", true),
-    SEGMENT_BYTES("segment.bytes", 1 << 20, Integer.MAX_VALUE, "bytes", true),
-    SEGMENT_MS("segment.ms", 1, Long.MAX_VALUE, "milliseconds", false),
-    MAX_MESSAGE_BYTES("max.message.bytes", 0, 8 << 20, "bytes", true),
-    MESSAGE_TIMESTAMP_TYPE("message.timestamp.type", TimestampType.optionValues()),
-    MESSAGE_TIMESTAMP_AFTER_MAX_MS("message.timestamp.after.max.ms", 0, Long.MAX_VALUE, "milliseconds", false),
-    CLEANUP_POLICY("cleanup.policy", CleanupPolicy.VALUES),
-    DELETE_RETENTION_MS("delete.retention.ms", 0, Long.MAX_VALUE, "milliseconds", false),
-    MIN_COMPACTION_LAG_MS("min.compaction.lag.ms", 0, Long.MAX_VALUE, "milliseconds", false),
-    MAX_COMPACTION_LAG_MS("max.compaction.lag.ms", 1, Long.MAX_VALUE, "milliseconds", false),
-    MIN_CLEANABLE_DIRTY_RATIO("min.cleanable.dirty.ratio", 0, 1, "", false);
+    RETENTION_MS(
+            "retention.ms",
+            -1,
+            Long.MAX_VALUE,
+            "milliseconds, -1 for no limit",
+            false,
+            "Age, by append time, after which records are deleted."),
+    RETENTION_BYTES(
+            "retention.bytes",
+            -1,
+            Long.MAX_VALUE,
+            "bytes of each partition, -1 for no limit",
+            true,
+            "Partition size above which the oldest segments are deleted."),
+    SEGMENT_BYTES("segment.bytes", 1 << 20, Integer.MAX_VALUE, "bytes", true, "Size at which a segment is rolled."),
+    SEGMENT_MS(
+            "segment.ms",
+            1,
+            Long.MAX_VALUE,
+            "milliseconds",
+            false,
+            "Age of its oldest record at which a segment is rolled."),
+    MAX_MESSAGE_BYTES(
+            "max.message.bytes",
+            0,
+            8 << 20,
+            "bytes",
+            true,
+            "Largest record batch, after compression; at most half of journal.file.bytes. Defaults to the broker's message.max.bytes."),
+    MESSAGE_TIMESTAMP_TYPE(
+            "message.timestamp.type",
+            TimestampType.optionValues(),
+            "Whether records keep the producer's timestamp or get the leader's append time."),
+    MESSAGE_TIMESTAMP_AFTER_MAX_MS(
+            "message.timestamp.after.max.ms",
+            0,
+            Long.MAX_VALUE,
+            "milliseconds",
+            false,
+            "How far a CreateTime timestamp may be ahead of the cluster's time."),
+    CLEANUP_POLICY(
+            "cleanup.policy",
+            CleanupPolicy.VALUES,
+            "Whether retention deletes old records, and whether [compaction](../guides/compaction.md) removes superseded ones."),
+    DELETE_RETENTION_MS(
+            "delete.retention.ms",
+            0,
+            Long.MAX_VALUE,
+            "milliseconds",
+            false,
+            "How long a tombstone stays after compaction has removed the values of its key."),
+    MIN_COMPACTION_LAG_MS(
+            "min.compaction.lag.ms",
+            0,
+            Long.MAX_VALUE,
+            "milliseconds",
+            false,
+            "Age below which a record is not compacted."),
+    MAX_COMPACTION_LAG_MS(
+            "max.compaction.lag.ms",
+            1,
+            Long.MAX_VALUE,
+            "milliseconds",
+            false,
+            "Age at which a record is compacted regardless of the dirty ratio, also on an idle partition."),
+    MIN_CLEANABLE_DIRTY_RATIO(
+            "min.cleanable.dirty.ratio",
+            0,
+            1,
+            "",
+            false,
+            "Share of a partition's bytes that must be ready for compaction before it starts.");
 
     /** {@link #parse} multiplies a ratio by this number. */
     public static final long RATIO_SCALE = 1_000_000_000;
@@ -32,20 +92,22 @@ public enum TopicOption {
     private final long max;
     private final String unit;
     private final boolean isSize;
+    private final String doc;
 
     @SuppressWarnings("ImmutableEnumChecker") // The lists are unmodifiable.
     private final List<String> choices;
 
-    TopicOption(String key, long min, long max, String unit, boolean isSize) {
-        this(key, min, max, unit, isSize, List.of());
+    TopicOption(String key, long min, long max, String unit, boolean isSize, String doc) {
+        this(key, min, max, unit, isSize, List.of(), doc);
     }
 
-    TopicOption(String key, List<String> choices) {
-        this(key, 0, choices.size() - 1, "", false, choices);
+    TopicOption(String key, List<String> choices, String doc) {
+        this(key, 0, choices.size() - 1, "", false, choices, doc);
     }
 
-    TopicOption(String key, long min, long max, String unit, boolean isSize, List<String> choices) {
+    TopicOption(String key, long min, long max, String unit, boolean isSize, List<String> choices, String doc) {
         this.choices = choices;
+        this.doc = doc;
         this.key = key;
         this.min = min;
         this.max = max;
@@ -56,6 +118,11 @@ public enum TopicOption {
     /** Returns the option name, such as {@code retention.ms}. */
     public String key() {
         return key;
+    }
+
+    /** Returns the description for users, in Markdown. */
+    public String doc() {
+        return doc;
     }
 
     public static Optional<TopicOption> of(String key) {

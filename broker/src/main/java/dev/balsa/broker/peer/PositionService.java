@@ -3,7 +3,6 @@ package dev.balsa.broker.peer;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.group.PartitionPositions;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.peer.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.GetPositionsRequest;
 import dev.balsa.proto.internal.v1.GetPositionsResponse;
@@ -52,7 +51,7 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
                                     .setHighWatermark(position.highWatermark())
                                     .setAgeMs(position.ageMs())
                                     .setTimestampOffset(position.timestampOffset()),
-                            GrpcErrors.into(message::setError));
+                            CommonMessages.into(message::setError));
             response.addPositions(message);
         }
         return response.build();

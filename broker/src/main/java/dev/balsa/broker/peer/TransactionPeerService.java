@@ -1,6 +1,7 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.transaction.MarkerRouter;
 import dev.balsa.broker.api.transaction.ParticipantRegistrar;
@@ -8,7 +9,6 @@ import dev.balsa.broker.api.transaction.UnfinishedTransactions;
 import dev.balsa.broker.coordinator.transaction.MarkerSender;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
-import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.peer.protocol.TransactionMessages;
 import dev.balsa.broker.peer.protocol.UnaryCalls;
 import dev.balsa.proto.internal.v1.FindUnfinishedRequest;
@@ -116,7 +116,7 @@ public final class TransactionPeerService extends TransactionPeerServiceGrpc.Tra
         return written.handle((_, thrown) -> thrown == null
                 ? MarkerResult.getDefaultInstance()
                 : MarkerResult.newBuilder()
-                        .setError(GrpcErrors.toPartitionError(Futures.failure(thrown)))
+                        .setError(CommonMessages.toPartitionError(Futures.failure(thrown)))
                         .build());
     }
 }

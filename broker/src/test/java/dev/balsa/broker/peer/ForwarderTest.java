@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
@@ -61,7 +62,7 @@ class ForwarderTest implements BrokerChannels {
     void partitionErrorSurvivesTheHop() {
         Failure failure = REDIRECT.withRetryAfterMs(7).with("key", "value");
         for (Failure sent : List.of(failure, failure.withOutcomeUnknown())) {
-            assertEquals(new Result.Failed<>(sent), GrpcErrors.toResult(GrpcErrors.toPartitionError(sent)));
+            assertEquals(new Result.Failed<>(sent), GrpcErrors.toResult(CommonMessages.toPartitionError(sent)));
         }
     }
 

@@ -34,6 +34,7 @@ import dev.balsa.proto.v1.RecordHeader;
 import dev.balsa.proto.v1.ResetOffsetsRequest;
 import dev.balsa.proto.v1.SubscribeRequest;
 import dev.balsa.proto.v1.TopicPartition;
+import dev.balsa.proto.v1.TransferLeadershipRequest;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -124,6 +125,15 @@ class InvalidRequestTest {
                                 .setTarget(ORDERS)
                                 .setEarliest(false)),
                 "is false");
+    }
+
+    @Test
+    void transferOfAnInternalPartitionNamesTheAlternative() {
+        assertInvalid(
+                "PartitionService/TransferLeadership",
+                TransferLeadershipRequest.newBuilder()
+                        .setTarget(TopicPartition.newBuilder().setTopic("__groups")),
+                "balsa broker drain");
     }
 
     @Test

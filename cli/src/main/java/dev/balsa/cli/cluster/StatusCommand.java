@@ -75,7 +75,7 @@ final class StatusCommand implements Callable<Integer> {
         return broker.corruptRanges() == 0 ? state : state + ", " + broker.corruptRanges() + " corrupt ranges";
     }
 
-    static JsonObject document(ClusterDescription cluster) {
+    private static JsonObject document(ClusterDescription cluster) {
         JsonObject document = Json.object(cluster);
         document.add("controller_id", document.remove("controller"));
         document.addProperty("healthy", cluster.isHealthy());

@@ -100,7 +100,7 @@ final class LagCommand extends AdminCommand {
         return String.format(Locale.ROOT, "%.1f", ms / 1_000.0);
     }
 
-    static JsonObject document(GroupLag lag, Map<TopicPartition, Long> stable) {
+    private static JsonObject document(GroupLag lag, Map<TopicPartition, Long> stable) {
         JsonArray partitions = new JsonArray();
         for (GroupLag.Partition one : lag.partitions()) {
             JsonObject row = Json.object(Json.fields(one.partition()), one);

@@ -57,7 +57,7 @@ final class ReassignCommand extends AdminCommand {
         if (noWait || accepted.targetReplicas().isEmpty()) {
             terminal.line(name + " is on brokers " + accepted.replicas()
                     + (accepted.targetReplicas().isEmpty() ? "" : " and is being reassigned to " + replicas));
-            return ExitCode.OK;
+            return;
         }
         await(admin, name);
         terminal.line(name + " is on brokers " + replicas);

@@ -107,7 +107,7 @@ final class TopicView {
         return String.join(",", brokers.stream().map(String::valueOf).toList());
     }
 
-    static JsonObject document(TopicDescription topic, List<ReplicationDescription> replication) {
+    private static JsonObject document(TopicDescription topic, List<ReplicationDescription> replication) {
         JsonObject document = Json.object(topic);
         if (replication.size() == topic.partitions().size()) {
             JsonArray partitions = document.getAsJsonArray("partitions");

@@ -234,10 +234,17 @@ public final class AdminApi {
                 "TransferLeadership",
                 AclOperation.ALTER,
                 Resource.CLUSTER,
-                () -> partitions.serve(
-                        partition,
-                        (_, replica, onValue, onFailure) ->
-                                replica.transferLeadership(toBroker, onValue::accept, onFailure)));
+                () -> TopicName.isInternal(partition.topic())
+                        ? Futures.failed(internalTransfer(partition))
+                        : partitions.serve(
+                                partition,
+                                (_, replica, onValue, onFailure) ->
+                                        replica.transferLeadership(toBroker, onValue::accept, onFailure)));
+    }
+
+    private static Failure internalTransfer(PartitionId partition) {
+        return Failures.invalid("the leaders of the internal topic " + TopicName.quoted(partition.topic())
+                + " cannot be transferred directly; move all leaders off a broker with balsa broker drain");
     }
 
     /** Deletes the records before an offset and returns the new log start offset. Served by the partition's leader. */

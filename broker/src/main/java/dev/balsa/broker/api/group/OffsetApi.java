@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.group;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
@@ -24,6 +25,13 @@ import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionRegistrar;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
+import dev.balsa.proto.v1.GetGroupLagRequest;
+import dev.balsa.proto.v1.GetGroupLagResponse;
+import dev.balsa.proto.v1.PartitionLag;
+import dev.balsa.proto.v1.ResetOffset;
+import dev.balsa.proto.v1.ResetOffsetsRequest;
+import dev.balsa.proto.v1.ResetOffsetsResponse;
+import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -31,6 +39,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -273,18 +282,23 @@ public final class OffsetApi {
      *
      * @return the changes, sorted by topic name and partition
      */
-    public CompletableFuture<List<OffsetReset.Change>> reset(RequestContext context, OffsetReset reset) {
+    public CompletableFuture<ResetOffsetsResponse> reset(RequestContext context, ResetOffsetsRequest request) {
         return accessControl.serve(context, access -> {
-            access.requireAndAudit("ResetOffsets", AclOperation.READ, Resource.group(reset.group()));
+            OffsetReset reset = new OffsetReset(request);
+            access.requireAndAudit("ResetOffsets", AclOperation.READ, Resource.group(request.getGroup()));
             for (String topic : Stream.concat(
-                            reset.topics().stream(), reset.partitions().stream().map(PartitionId::topic))
+                            request.getTopicsList().stream(),
+                            request.getPartitionsList().stream().map(TopicPartition::getTopic))
                     .toList()) {
                 access.require(AclOperation.READ, Resource.topic(topic));
             }
             long deadlineNanos = deadlineNanos(context);
             return router.read(
-                    reset.group(), isStable(reset.group(), List.of()), deadlineNanos, (coordinator, snapshot) -> {
-                        Group group = snapshot.state().group(reset.group());
+                    request.getGroup(),
+                    isStable(request.getGroup(), List.of()),
+                    deadlineNanos,
+                    (coordinator, snapshot) -> {
+                        Group group = snapshot.state().group(request.getGroup());
                         TopicCatalog catalog = topics.catalog();
                         List<GroupOffset> offsets = GroupOffset.of(group, reset.keys(group, catalog), catalog).stream()
                                 .filter(offset -> access.allows(
@@ -298,46 +312,45 @@ public final class OffsetApi {
                                 .toList();
                         return positions
                                 .find(queries, deadlineNanos)
-                                .thenCompose(found -> applyReset(coordinator, reset, offsets, found, deadlineNanos));
+                                .thenCompose(found ->
+                                        applyReset(coordinator, request, reset, offsets, found, deadlineNanos));
                     });
         });
     }
 
-    private static CompletableFuture<List<OffsetReset.Change>> applyReset(
+    private static CompletableFuture<ResetOffsetsResponse> applyReset(
             GroupCoordinator coordinator,
+            ResetOffsetsRequest request,
             OffsetReset reset,
             List<GroupOffset> offsets,
             List<Result<PartitionPositions.Position>> positions,
             long deadlineNanos) {
-        List<OffsetReset.Change> changes = new ArrayList<>();
+        ResetOffsetsResponse.Builder response = ResetOffsetsResponse.newBuilder();
         SortedMap<PartitionKey, CommittedOffset> updates = new TreeMap<>();
         for (int i = 0; i < offsets.size(); i++) {
-            GroupOffset before = offsets.get(i);
-            Result<OffsetReset.NewOffset> after = switch (positions.get(i)) {
-                case Result.Ok<PartitionPositions.Position> ok -> reset.apply(before, ok.value());
-                case Result.Failed<PartitionPositions.Position> failed -> new Result.Failed<>(failed.failure());
-            };
-            changes.add(new OffsetReset.Change(before, after));
-            if (after instanceof Result.Ok<OffsetReset.NewOffset>(var target)) {
-                updates.put(before.key(), new CommittedOffset(target.offset(), CommittedOffset.NO_EPOCH, "", 0, 0, 0));
+            ResetOffset change = reset.apply(offsets.get(i), positions.get(i));
+            response.addOffsets(change);
+            if (!change.hasError()) {
+                updates.put(
+                        offsets.get(i).key(),
+                        new CommittedOffset(change.getNewOffset(), CommittedOffset.NO_EPOCH, "", 0, 0, 0));
             }
         }
-        if (reset.dryRun()) {
-            return CompletableFuture.completedFuture(changes);
+        if (request.getValidateOnly()) {
+            return CompletableFuture.completedFuture(response.build());
         }
-        int sizeBytes = reset.group().length() + OFFSET_BYTES * updates.size();
+        int sizeBytes = request.getGroup().length() + OFFSET_BYTES * updates.size();
         return coordinator
-                .submit(new GroupRequest.SetOffsets(reset.group(), updates), sizeBytes, 0, deadlineNanos)
-                .thenApply(_ -> changes);
+                .submit(new GroupRequest.SetOffsets(request.getGroup(), updates), sizeBytes, 0, deadlineNanos)
+                .thenApply(_ -> response.build());
     }
 
     /**
      * Measures a group's lag. High watermarks are read after the committed offsets, so they are never the older of
      * the two. Fails with {@code UNKNOWN_GROUP} if the group does not exist.
-     *
-     * @param topicNames the topics to include; empty for all
      */
-    public CompletableFuture<GroupLag> lag(RequestContext context, String name, List<String> topicNames) {
+    public CompletableFuture<GetGroupLagResponse> lag(RequestContext context, GetGroupLagRequest request) {
+        String name = request.getGroup();
         return accessControl.serve(context, access -> {
             access.require(AclOperation.DESCRIBE, Resource.group(name));
             long deadlineNanos = deadlineNanos(context);
@@ -347,12 +360,12 @@ public final class OffsetApi {
                     (_, snapshot) -> measureLag(
                             access,
                             GroupRouter.existing(snapshot.state(), name),
-                            Set.copyOf(topicNames),
+                            Set.copyOf(request.getTopicsList()),
                             deadlineNanos));
         });
     }
 
-    private CompletableFuture<GroupLag> measureLag(
+    private CompletableFuture<GetGroupLagResponse> measureLag(
             Access access, Group group, Set<String> topicNames, long deadlineNanos) {
         long asOfMs = wallClock.millis();
         Map<PartitionKey, Member> owners = new HashMap<>();
@@ -371,13 +384,42 @@ public final class OffsetApi {
                         offset.partition(), OptionalLong.of(offset.offsetOrZero()), OptionalLong.empty()))
                 .toList();
         return positions.find(queries, deadlineNanos).thenApply(found -> {
-            List<GroupLag.Partition> partitions = new ArrayList<>();
+            GetGroupLagResponse.Builder lag =
+                    GetGroupLagResponse.newBuilder().setGroup(group.name()).setAsOfMs(asOfMs);
             for (int i = 0; i < offsets.size(); i++) {
-                partitions.add(new GroupLag.Partition(
-                        offsets.get(i), owners.get(offsets.get(i).key()), found.get(i)));
+                PartitionLag partition =
+                        partitionLag(offsets.get(i), owners.get(offsets.get(i).key()), found.get(i));
+                lag.addPartitions(partition);
+                if (partition.hasCommittedOffset() && !partition.hasError()) {
+                    lag.setLagRecords(lag.getLagRecords() + partition.getLagRecords());
+                    lag.setLagMs(Math.max(lag.getLagMs(), partition.getLagMs()));
+                } else {
+                    lag.setUncountedPartitions(lag.getUncountedPartitions() + 1);
+                }
             }
-            return GroupLag.of(asOfMs, partitions);
+            return lag.build();
         });
+    }
+
+    private static PartitionLag partitionLag(
+            GroupOffset offset, @Nullable Member owner, Result<PartitionPositions.Position> position) {
+        PartitionLag.Builder lag = PartitionLag.newBuilder()
+                .setTarget(CommonMessages.target(offset.partition()))
+                .setTopicId(Objects.toString(offset.topicId(), ""));
+        if (owner != null) {
+            lag.setMemberId(owner.id()).setClientId(owner.profile().clientId());
+        }
+        if (offset.committed() != null) {
+            lag.setCommittedOffset(offset.offsetOrZero());
+        }
+        position.match(
+                log -> lag.setLogStartOffset(log.logStartOffset())
+                        .setHighWatermark(log.highWatermark())
+                        .setLagRecords(Math.max(
+                                0, log.highWatermark() - Math.max(offset.offsetOrZero(), log.logStartOffset())))
+                        .setLagMs(log.ageMs()),
+                CommonMessages.into(lag::setError));
+        return lag.build();
     }
 
     private List<GroupOffset> resolve(@Nullable Group group, List<PartitionId> partitions) {

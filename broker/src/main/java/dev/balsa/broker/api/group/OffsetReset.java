@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.group;
 
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
@@ -7,70 +8,52 @@ import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.ResetOffset;
+import dev.balsa.proto.v1.ResetOffsetsRequest;
+import dev.balsa.proto.v1.TopicPartition;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A request to reset a group's offsets. It covers all partitions of {@code topics} plus {@code partitions}; if
- * both are empty, every partition with a committed offset. New offsets are clamped to the range of the log.
- *
- * @param value the argument of the strategy, if it takes one
- * @param dryRun compute the new offsets without committing them
- */
-public record OffsetReset(
-        String group,
-        List<String> topics,
-        List<PartitionId> partitions,
-        Strategy strategy,
-        long value,
-        boolean dryRun) {
-    /** Determines the new offset. */
-    public enum Strategy {
-        EARLIEST,
-        LATEST,
-        /** The value is the offset. */
-        OFFSET,
-        /** The value is a time in epoch milliseconds. */
-        TIMESTAMP,
-        /** The value is a number of milliseconds before now. */
-        DURATION,
-        /** The value is added to the committed offset and may be negative. */
-        SHIFT,
-        /** Only clamps the committed offset. */
-        CURRENT
+/** Computes the new offsets of a reset. They are clamped to the range of the log. */
+final class OffsetReset {
+    private final ResetOffsetsRequest request;
+
+    /** @throws FailureException {@code INVALID_REQUEST} if the request has no target */
+    OffsetReset(ResetOffsetsRequest request) throws FailureException {
+        if (request.getToCase() == ResetOffsetsRequest.ToCase.TO_NOT_SET) {
+            throw Failures.invalid("the reset has no target; set earliest, latest, offset, timestamp_ms, duration_ms,"
+                            + " shift_by or current")
+                    .toException();
+        }
+        this.request = request;
     }
 
-    public record NewOffset(long offset, long logStartOffset, long highWatermark) {}
-    /** The outcome for one partition. */
-    public record Change(GroupOffset before, Result<NewOffset> after) {}
-
+    /** Returns the partitions that the request names, or else all with a committed offset. */
     Set<PartitionKey> keys(@Nullable Group existing, TopicCatalog catalog) throws FailureException {
-        if (topics.isEmpty() && partitions.isEmpty()) {
+        if (request.getTopicsCount() == 0 && request.getPartitionsCount() == 0) {
             if (existing == null) {
                 throw Failure.of(
                                 ErrorReason.UNKNOWN_GROUP,
-                                "there is no group " + TopicName.quoted(group)
+                                "there is no group " + TopicName.quoted(request.getGroup())
                                         + " with offsets; name topics or partitions to create it")
                         .toException();
             }
             return GroupOffset.committedKeys(existing);
         }
         Set<PartitionKey> keys = new TreeSet<>();
-        for (String name : new LinkedHashSet<>(topics)) {
+        for (String name : new LinkedHashSet<>(request.getTopicsList())) {
             TopicCatalog.Topic topic = topic(catalog, name);
             for (int partition = 0; partition < topic.partitions(); partition++) {
                 keys.add(new PartitionKey(topic.id(), partition));
             }
         }
-        for (PartitionId partition : partitions) {
-            keys.add(new PartitionKey(topic(catalog, partition.topic()).id(), partition.partition()));
+        for (TopicPartition partition : request.getPartitionsList()) {
+            keys.add(new PartitionKey(topic(catalog, partition.getTopic()).id(), partition.getPartition()));
         }
         return keys;
     }
@@ -84,29 +67,39 @@ public record OffsetReset(
     }
 
     OptionalLong timestampMs(long nowMs) {
-        return switch (strategy) {
-            case TIMESTAMP -> OptionalLong.of(value);
-            case DURATION -> OptionalLong.of(nowMs - value);
-            case EARLIEST, LATEST, OFFSET, SHIFT, CURRENT -> OptionalLong.empty();
-        };
+        if (request.hasDurationMs()) {
+            return OptionalLong.of(nowMs - request.getDurationMs());
+        }
+        return CommonMessages.optional(request.hasTimestampMs(), request.getTimestampMs());
     }
 
-    Result<NewOffset> apply(GroupOffset before, PartitionPositions.Position log) {
-        if (before.committed() == null && (strategy == Strategy.SHIFT || strategy == Strategy.CURRENT)) {
-            return new Result.Failed<>(Failures.invalid(
-                    "the group has no committed offset for this partition; choose earliest, latest or an offset"));
+    ResetOffset apply(GroupOffset before, Result<PartitionPositions.Position> position) {
+        ResetOffset.Builder change = ResetOffset.newBuilder().setTarget(CommonMessages.target(before.partition()));
+        if (before.committed() != null) {
+            change.setOldOffset(before.offsetOrZero());
         }
-        long current = before.offsetOrZero();
-        long target = switch (strategy) {
+        position.match(log -> setNewOffset(change, log), CommonMessages.into(change::setError));
+        return change.build();
+    }
+
+    private void setNewOffset(ResetOffset.Builder change, PartitionPositions.Position log) {
+        if (!change.hasOldOffset() && (request.hasShiftBy() || request.hasCurrent())) {
+            change.setError(CommonMessages.toPartitionError(Failures.invalid(
+                    "the group has no committed offset for this partition; choose earliest, latest or an offset")));
+            return;
+        }
+        long current = change.getOldOffset();
+        long target = switch (request.getToCase()) {
             case EARLIEST -> log.logStartOffset();
             case LATEST -> log.highWatermark();
-            case OFFSET -> value;
-            case TIMESTAMP, DURATION -> log.timestampOffset();
+            case OFFSET -> request.getOffset();
+            case TIMESTAMP_MS, DURATION_MS -> log.timestampOffset();
             // Committed offsets are not negative, so only a forward shift can overflow.
-            case SHIFT -> current + Math.min(value, Long.MAX_VALUE - current);
-            case CURRENT -> current;
+            case SHIFT_BY -> current + Math.min(request.getShiftBy(), Long.MAX_VALUE - current);
+            case CURRENT, TO_NOT_SET -> current;
         };
-        long offset = Math.clamp(target, log.logStartOffset(), log.highWatermark());
-        return new Result.Ok<>(new NewOffset(offset, log.logStartOffset(), log.highWatermark()));
+        change.setNewOffset(Math.clamp(target, log.logStartOffset(), log.highWatermark()))
+                .setLogStartOffset(log.logStartOffset())
+                .setHighWatermark(log.highWatermark());
     }
 }

@@ -3,6 +3,7 @@ package dev.balsa.broker.peer.protocol;
 import com.google.protobuf.Any;
 import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.error.Failure;
@@ -17,15 +18,13 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CancellationException;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Maps a {@link Failure} to its three wire forms: a status with {@code google.rpc.ErrorInfo} and {@code
- * RetryInfo} details, two plain trailers for clients that cannot parse details, and a {@link PartitionError}
- * inside a response.
+ * Maps the {@link Failure} of a call to a status with {@code google.rpc.ErrorInfo} and {@code RetryInfo} details, and
+ * to two plain trailers for clients that cannot parse details. Also reads the errors of other brokers.
  */
 public final class GrpcErrors {
     public static final Metadata.Key<String> REASON_TRAILER =
@@ -90,30 +89,6 @@ public final class GrpcErrors {
         return bytes.length <= maxBytes ? text : new String(bytes, 0, maxBytes, StandardCharsets.UTF_8) + "...";
     }
 
-    /** Maps the failure of one partition. */
-    public static PartitionError toPartitionError(Failure failure) {
-        PartitionError.Builder error = PartitionError.newBuilder()
-                .setCode(failure.reason().code().value())
-                .setReason(failure.reason().name())
-                .setMessage(failure.message())
-                .setRetryAfterMs(failure.retryAfterMs())
-                .setDefinitelyNotWritten(failure.definitelyNotWritten())
-                .putAllMetadata(failure.metadata());
-        LeaderAddress leader = failure.leader();
-        if (leader != null) {
-            error.setLeader(toHint(leader));
-        }
-        return error.build();
-    }
-
-    public static LeaderHint toHint(LeaderAddress leader) {
-        return LeaderHint.newBuilder()
-                .setLeaderId(leader.leaderId())
-                .setEndpoint(leader.endpoint())
-                .setLeaderEpoch(leader.leaderEpoch())
-                .build();
-    }
-
     /** Maps an exception from a handler. An unexpected one is logged and becomes {@code INTERNAL}. */
     public static StatusRuntimeException toException(Throwable thrown) {
         return switch (Futures.cause(thrown)) {
@@ -123,13 +98,9 @@ public final class GrpcErrors {
         };
     }
 
-    /** Returns a callback that stores a failure in the error field of a message. */
-    public static Consumer<Failure> into(Consumer<PartitionError> setter) {
-        return failure -> setter.accept(toPartitionError(failure));
-    }
-
     /**
-     * The inverse of {@link #toPartitionError}. An unknown reason becomes {@code INTERNAL}, with an unknown outcome.
+     * The inverse of {@link CommonMessages#toPartitionError}. An unknown reason becomes {@code INTERNAL}, with an
+     * unknown outcome.
      */
     public static Failure toFailure(PartitionError error) {
         ErrorReason reason = ErrorReason.named(error.getReason()).orElse(ErrorReason.INTERNAL);
