@@ -21,7 +21,8 @@ import picocli.CommandLine;
 
 /** Every option, flag and command that an error, log message or help text names exists. */
 class RecommendationsTest {
-    private static final List<String> PRODUCT = List.of("common", "raft", "log-io", "log-store", "client", "broker", "cli");
+    private static final List<String> PRODUCT =
+            List.of("common", "raft", "log-io", "log-store", "client", "broker", "cli");
 
     /** Skips comments and character literals, whose quotes would otherwise start a string. */
     private static final Pattern TOKEN = Pattern.compile(

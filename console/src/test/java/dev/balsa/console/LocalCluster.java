@@ -34,7 +34,8 @@ final class LocalCluster implements AutoCloseable {
     }
 
     void awaitReady() {
-        eventually(() -> assertTrue(brokers.runningIds().stream().map(brokers::node).allMatch(Node::isReady)));
+        eventually(() ->
+                assertTrue(brokers.runningIds().stream().map(brokers::node).allMatch(Node::isReady)));
     }
 
     void stop(int id) {

@@ -19,12 +19,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Names tolerated when formatting: the file system's own, and remains of an interrupted format. */
     static final Set<String> IGNORED_FILES = Set.of(
-            "lost+found",
-            UNFINISHED,
-            LOCK,
-            Provisioning.PENDING,
-            Provisioning.TEMPORARY,
-            Provisioning.QUARANTINE);
+            "lost+found", UNFINISHED, LOCK, Provisioning.PENDING, Provisioning.TEMPORARY, Provisioning.QUARANTINE);
 
     private final Path path;
     private final Identity identity;

@@ -338,14 +338,13 @@ class JournaledLogStoreTest {
     /** Small writes must not be delayed by a burst of fsyncs for all groups. */
     @Test
     void checkpointPacesFsyncsUnlessBehindSchedule() throws IOException {
-        JournaledLogStore store =
-                open(Copy.of(LogStoreSettings.DEFAULT)
-                        .with(LogStoreSettings::journalFileBytes, 1 << 20)
-                        .with(LogStoreSettings::segments, new SegmentSettings(1 << 20, 512))
-                        .with(LogStoreSettings::queueBytes, 16L << 20)
-                        .with(LogStoreSettings::memoryBytes, 16L << 20)
-                        .with(LogStoreSettings::reserveBytes, 0)
-                        .build());
+        JournaledLogStore store = open(Copy.of(LogStoreSettings.DEFAULT)
+                .with(LogStoreSettings::journalFileBytes, 1 << 20)
+                .with(LogStoreSettings::segments, new SegmentSettings(1 << 20, 512))
+                .with(LogStoreSettings::queueBytes, 16L << 20)
+                .with(LogStoreSettings::memoryBytes, 16L << 20)
+                .with(LogStoreSettings::reserveBytes, 0)
+                .build());
         LogWriter writer = store.openWriter(listener);
         List<PartitionLog> logs = new ArrayList<>();
         for (int i = 0; i < 60; i++) {

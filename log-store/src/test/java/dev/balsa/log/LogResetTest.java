@@ -86,8 +86,7 @@ class LogResetTest {
         reset();
         log.onCommitted(100);
         fixture.runUntilIdle();
-        assertEquals(
-                1_100, AppendState.after(log.snapshotMetadata()).appendTimeMs());
+        assertEquals(1_100, AppendState.after(log.snapshotMetadata()).appendTimeMs());
         fixture.kill();
         SnapshotMetadata base = fixture.log(1).recovered().base();
         assertEquals(1_100, AppendState.after(base).appendTimeMs());

@@ -200,8 +200,7 @@ class LogStartTest {
             fixture.runUntilIdle();
             data(10);
             fixture.runUntilIdle();
-            assertEquals(
-                    20, AppendState.after(log.snapshotMetadata()).nextOffset());
+            assertEquals(20, AppendState.after(log.snapshotMetadata()).nextOffset());
             assertEquals(2, logs().size(), logs()::toString);
         }
     }
@@ -252,7 +251,8 @@ class LogStartTest {
             }
             List<SegmentExtent> extents = log.retentionExtents();
             if (extents.size() > 10) {
-                byte[] start = ControlPayload.logStart(extents.get(extents.size() - 10).baseOffset());
+                byte[] start =
+                        ControlPayload.logStart(extents.get(extents.size() - 10).baseOffset());
                 append(EntryFrame.control(EntryKind.LOG_START, lastIndex + 1, 1, nextOffset, now, start));
             }
             fixture.step();

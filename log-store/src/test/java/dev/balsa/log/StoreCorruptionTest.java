@@ -270,8 +270,7 @@ class StoreCorruptionTest {
         CorruptRange range = log.corruption().getFirst();
         int first = (int) range.firstIndex();
         assertThrows(IllegalArgumentException.class, () -> log.repair(List.of(peerEntries.get(first))));
-        assertThrows(
-                IllegalArgumentException.class, () -> log.repair(List.of(fixture.data(first, 1_999))));
+        assertThrows(IllegalArgumentException.class, () -> log.repair(List.of(fixture.data(first, 1_999))));
         assertEquals(List.of(range), log.corruption());
         assertEquals(List.of(), log.repair(peerEntries.subList(first - 1, (int) range.lastIndex())));
     }

@@ -49,7 +49,8 @@ public final class Copy<R extends Record> {
             for (int i = 0; i < components.length; i++) {
                 Object change = unused.remove(components[i].getName());
                 types[i] = components[i].getType();
-                values[i] = change != null ? change : components[i].getAccessor().invoke(original);
+                values[i] =
+                        change != null ? change : components[i].getAccessor().invoke(original);
             }
             if (!unused.isEmpty()) {
                 throw new IllegalArgumentException("no such components: " + unused.keySet());

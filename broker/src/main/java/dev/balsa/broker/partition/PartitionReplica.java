@@ -142,10 +142,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 dependencies.cleaner(),
                 dependencies.retention().policies().apply(group.id()));
         this.pin = new SegmentPin(
-                group,
-                log,
-                new StoredState(),
-                dependencies.retention().settings());
+                group, log, new StoredState(), dependencies.retention().settings());
         this.snapshots = new ProducerSnapshots(group.id(), producers, dependencies.producerStates(), compaction);
         this.recovery = new ReplicaRecovery(group, log, producers, saver, state -> {
             compaction.abandonFetch();

@@ -76,8 +76,7 @@ public final class ReplicaRecovery {
         if (!mayChange(forcedTerm)) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        AppendState context =
-                new AppendState(compactedOffset(), 0, log.deletedOffset(), 0);
+        AppendState context = new AppendState(compactedOffset(), 0, log.deletedOffset(), 0);
         return replace(StateTruncation.afterPrefix(lastIndex, context.nextOffset()))
                 .thenApply(_ -> Optional.of(context));
     }

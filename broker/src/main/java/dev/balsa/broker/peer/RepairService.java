@@ -66,11 +66,7 @@ public final class RepairService extends RepairServiceGrpc.RepairServiceImplBase
                     "no replica of group " + request.getGroupId() + " in cluster " + clusterId);
         }
         PrefixChunk chunk = PrefixChunk.read(
-                log.compacted(),
-                log.deletedOffset(),
-                request.getFromOffset(),
-                request.getToOffset(),
-                MAX_BYTES);
+                log.compacted(), log.deletedOffset(), request.getFromOffset(), request.getToOffset(), MAX_BYTES);
         return ReadCompactedResponse.newBuilder()
                 .setLogStartOffset(chunk.startOffset())
                 .setCleanOffset(chunk.cleanOffset())

@@ -276,8 +276,7 @@ class RecordPathTest {
             value = CompressionType.class,
             names = {"NONE", "LZ4"})
     void logAppendTimeReplacesTimestamps(CompressionType codec) throws Exception {
-        world.policy = new ProducePolicy(
-                1 << 20, TimestampType.LOG_APPEND_TIME, 0, new CleanupPolicy(true, false));
+        world.policy = new ProducePolicy(1 << 20, TimestampType.LOG_APPEND_TIME, 0, new CleanupPolicy(true, false));
         PartitionWriteResult result = append(encoded(batch(codec, 500, 5, 2 * NOW_MS)));
         var type = dev.balsa.proto.v1.TimestampType.TIMESTAMP_TYPE_LOG_APPEND_TIME;
         assertEquals(type, result.getAppended().getTimestampType());

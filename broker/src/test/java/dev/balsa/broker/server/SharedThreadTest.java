@@ -140,8 +140,8 @@ class SharedThreadTest {
                         .with(LogStoreSettings::reserveBytes, 0)
                         .build(),
                 clock::nanos);
-        HostDependencies dependencies =
-                new HostDependencies(store, new NoPeers(), clock, _ -> new Random(1), Runnable::run, Assertions::fail, CatchUpThrottle.NONE);
+        HostDependencies dependencies = new HostDependencies(
+                store, new NoPeers(), clock, _ -> new Random(1), Runnable::run, Assertions::fail, CatchUpThrottle.NONE);
         return new SystemPlatform()
                 .host(
                         HostSettings.DEFAULT.withLoops(loops),

@@ -54,9 +54,11 @@ public final class Batches {
 
     public static CheckedBatch checked(ByteBuffer bytes) {
         try {
-            ProducePolicy policy =
-                    new ProducePolicy(
-                PartitionSettings.MAX_BATCH_BYTES_CAP, TimestampType.CREATE_TIME, Long.MAX_VALUE, new CleanupPolicy(true, false));
+            ProducePolicy policy = new ProducePolicy(
+                    PartitionSettings.MAX_BATCH_BYTES_CAP,
+                    TimestampType.CREATE_TIME,
+                    Long.MAX_VALUE,
+                    new CleanupPolicy(true, false));
             return new BatchValidator(() -> TIME_MS).validate(BatchValidator.parse(bytes, policy), policy);
         } catch (FailureException e) {
             throw new AssertionError(e);

@@ -35,8 +35,8 @@ import java.util.concurrent.CompletableFuture;
 /** A single-threaded replica of orders-0 on broker 1, whose clocks and storage the test drives manually. */
 public final class ReplicaFixture {
     public static final long TIMEOUT_MS = 1_000;
-    public static final ProducePolicy DEFAULT_POLICY = new ProducePolicy(
-                1 << 20, TimestampType.CREATE_TIME, 3_600_000, new CleanupPolicy(true, false));
+    public static final ProducePolicy DEFAULT_POLICY =
+            new ProducePolicy(1 << 20, TimestampType.CREATE_TIME, 3_600_000, new CleanupPolicy(true, false));
 
     public final ManualClock clock = new ManualClock();
     public final TestRetention retention = new TestRetention();

@@ -51,9 +51,7 @@ record PrefixManifest(CompactedPrefix current, CompactedPrefix incoming) {
     static @Nullable PrefixManifest read(FileIo io, Path path, RaftGroupId group) throws IOException {
         try {
             ByteBuffer in = ChecksumEnvelope.open(SmallFile.read(io, path, MAX_BYTES), MAGIC, VERSION);
-            return in.getLong() == group.value()
-                    ? new PrefixManifest(decodePrefix(in), decodePrefix(in))
-                    : null;
+            return in.getLong() == group.value() ? new PrefixManifest(decodePrefix(in), decodePrefix(in)) : null;
         } catch (CorruptMetadataException | BufferUnderflowException | IllegalArgumentException corrupt) {
             return null;
         }

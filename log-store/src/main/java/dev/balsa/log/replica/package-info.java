@@ -2,5 +2,4 @@
 @NullMarked
 package dev.balsa.log.replica;
 
-import dev.balsa.log.PartitionLog;
 import org.jspecify.annotations.NullMarked;

@@ -19,13 +19,15 @@ class OpenFilesTest {
     private static final Path DIRECTORY = Path.of("/d");
 
     private final CrashFs disk = new CrashFs(1);
-    private final SegmentPool pool = new SegmentPool(disk, Copy.of(SegmentSettings.DEFAULT)
-            .with(SegmentSettings::segmentBytes, 1_000)
-            .with(SegmentSettings::indexIntervalBytes, 100)
-            .with(SegmentSettings::maxOpenFiles, 2)
-            .with(SegmentSettings::indexCacheBytes, 100)
-            .with(SegmentSettings::indexFlushBytes, 100)
-            .build());
+    private final SegmentPool pool = new SegmentPool(
+            disk,
+            Copy.of(SegmentSettings.DEFAULT)
+                    .with(SegmentSettings::segmentBytes, 1_000)
+                    .with(SegmentSettings::indexIntervalBytes, 100)
+                    .with(SegmentSettings::maxOpenFiles, 2)
+                    .with(SegmentSettings::indexCacheBytes, 100)
+                    .with(SegmentSettings::indexFlushBytes, 100)
+                    .build());
     private final OpenFiles files = pool.files;
     private final SegmentDirectory owner = new SegmentDirectory(pool, DIRECTORY);
 

@@ -59,14 +59,16 @@ class SegmentedLogModelTest {
     /** Cuts the power at each operation of a short history and checks several crash images for each. */
     @Test
     void survives_a_cut_at_every_operation() throws IOException {
-        Scenario scenario =
-                new Scenario(Copy.of(SegmentSettings.DEFAULT)
+        Scenario scenario = new Scenario(
+                Copy.of(SegmentSettings.DEFAULT)
                         .with(SegmentSettings::segmentBytes, 2_500)
                         .with(SegmentSettings::indexIntervalBytes, 400)
                         .with(SegmentSettings::maxOpenFiles, 2)
                         .with(SegmentSettings::indexCacheBytes, 1_000)
                         .with(SegmentSettings::indexFlushBytes, 1_000)
-                        .build(), 110, new SplittableRandom(77));
+                        .build(),
+                110,
+                new SplittableRandom(77));
         for (long operation = 1; ; operation++) {
             boolean reached = false;
             for (int outcome = 0; outcome < 4; outcome++) {

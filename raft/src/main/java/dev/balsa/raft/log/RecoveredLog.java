@@ -44,7 +44,6 @@ public record RecoveredLog(
     /** The log of a replica that was just created with the topic. */
     public static RecoveredLog empty(Configuration initial) {
         return new RecoveredLog(
-                HardState.INITIAL, SnapshotMetadata.initial(initial), List.of(), List.of(), List.of(), 0, 0, 0,
-                null);
+                HardState.INITIAL, SnapshotMetadata.initial(initial), List.of(), List.of(), List.of(), 0, 0, 0, null);
     }
 }

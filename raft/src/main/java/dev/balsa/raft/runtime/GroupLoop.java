@@ -90,9 +90,7 @@ final class GroupLoop {
         this.wakeUp = wakeUp;
         this.blockingIo = new BlockingIo(dependencies.blockingIo(), this::execute, settings.maxBlockingTasks());
         this.ticks = new TickSchedule(
-                settings.tickNanos(),
-                MAX_CATCH_UP_TICKS,
-                dependencies.clock().nanos());
+                settings.tickNanos(), MAX_CATCH_UP_TICKS, dependencies.clock().nanos());
         // Include journals that hold none of this loop's groups: any journal failure halts all groups.
         dependencies
                 .store()

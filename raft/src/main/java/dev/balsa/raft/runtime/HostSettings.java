@@ -42,12 +42,6 @@ public record HostSettings(
 
     public HostSettings withLoops(int count) {
         return new HostSettings(
-                count,
-                tickNanos,
-                maxIterationEvents,
-                mailboxBytes,
-                maxBlockingTasks,
-                deliveryBytes,
-                cacheBytes);
+                count, tickNanos, maxIterationEvents, mailboxBytes, maxBlockingTasks, deliveryBytes, cacheBytes);
     }
 }

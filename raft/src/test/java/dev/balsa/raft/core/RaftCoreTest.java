@@ -73,7 +73,9 @@ class RaftCoreTest {
     private static RaftCore recovered(long storedIndex, long commitHint) {
         RecoveredLog log = Replicas.log(VOTED, Replicas.voters(1, 2, 3), 1, 1, 1, 1);
         return Replicas.core(
-                1, new RecoveredLog(VOTED, log.base(), log.terms(), List.of(), log.tail(), 4, storedIndex, commitHint, null));
+                1,
+                new RecoveredLog(
+                        VOTED, log.base(), log.terms(), List.of(), log.tail(), 4, storedIndex, commitHint, null));
     }
 
     @Test

@@ -49,7 +49,14 @@ final class Replicas {
             }
         }
         return new RecoveredLog(
-                hardState, SnapshotMetadata.initial(configuration), boundaries, List.of(), entries, terms.length, 0, 0,
+                hardState,
+                SnapshotMetadata.initial(configuration),
+                boundaries,
+                List.of(),
+                entries,
+                terms.length,
+                0,
+                0,
                 null);
     }
 

@@ -135,7 +135,12 @@ class LoopDriverTest {
 
     private MultiRaftHost host(HostSettings settings, Journal journal, HostFailureListener failures) {
         HostDependencies dependencies = new HostDependencies(
-                journal.store, NO_PEERS, System::nanoTime, group -> new Random(1), Runnable::run, failures,
+                journal.store,
+                NO_PEERS,
+                System::nanoTime,
+                group -> new Random(1),
+                Runnable::run,
+                failures,
                 CatchUpThrottle.NONE);
         return isShared
                 ? MultiRaftHost.sharing(shared, settings, dependencies)

@@ -29,8 +29,8 @@ class LeaderKillTest {
 
     @Test
     void killingLeadersCausesNoLossOrDuplicates() throws Exception {
-        try (ProcessCluster cluster =
-                ProcessCluster.in(Path.of("target/clusters/leader-kill").toAbsolutePath(), 3, Settings.STABLE_LEADERS)) {
+        try (ProcessCluster cluster = ProcessCluster.in(
+                Path.of("target/clusters/leader-kill").toAbsolutePath(), 3, Settings.STABLE_LEADERS)) {
             cluster.up();
             cluster.balsa("topic", "create", TOPIC, "--partitions", "" + PARTITIONS, "--replication-factor", "3")
                     .expectSuccess();

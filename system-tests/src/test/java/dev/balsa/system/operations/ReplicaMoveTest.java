@@ -36,8 +36,8 @@ class ReplicaMoveTest {
 
     @Test
     void reassignmentCausesNoLossOrDuplicates() throws Exception {
-        try (ProcessCluster cluster =
-                ProcessCluster.in(Path.of("target/clusters/replica-move").toAbsolutePath(), 4, Settings.STABLE_LEADERS)) {
+        try (ProcessCluster cluster = ProcessCluster.in(
+                Path.of("target/clusters/replica-move").toAbsolutePath(), 4, Settings.STABLE_LEADERS)) {
             cluster.up();
             cluster.balsa("topic", "create", TOPIC, "--partitions", "" + PARTITIONS, "--replication-factor", "3")
                     .expectSuccess();

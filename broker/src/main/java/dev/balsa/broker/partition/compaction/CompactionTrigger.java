@@ -32,8 +32,7 @@ public final class CompactionTrigger implements LogRetention.Compaction {
     public Plan plan(CompactionPolicy policy, ClusterTime time) {
         CompactionState committed = producers.compaction();
         // Segments may be ahead of the applied transactions, whose outcome decides what the cleaner keeps.
-        long appliedOffset =
-                log.segmentOffsetAt(Math.min(producers.appliedIndex(), replicatedIndex()) + 1);
+        long appliedOffset = log.segmentOffsetAt(Math.min(producers.appliedIndex(), replicatedIndex()) + 1);
         CompactionPlan.Log view = new CompactionPlan.Log(
                 SegmentExtent.withPlausibleTimes(log.segmentExtents(), time.plausibleUntilMs()),
                 log.compacted().prefix(),

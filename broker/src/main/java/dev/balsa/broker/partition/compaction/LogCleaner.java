@@ -258,8 +258,7 @@ public final class LogCleaner implements AutoCloseable {
                 }
             } catch (IOException | RuntimeException e) {
                 // Retention removes segments without waiting for the pass.
-                if (e instanceof SyncFailedException
-                        || work.replica.log().deletedOffset() <= goal.logStartOffset()) {
+                if (e instanceof SyncFailedException || work.replica.log().deletedOffset() <= goal.logStartOffset()) {
                     onFailure(work, e);
                 }
             }

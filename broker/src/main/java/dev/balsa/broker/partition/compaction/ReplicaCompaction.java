@@ -137,10 +137,8 @@ public final class ReplicaCompaction implements CleanableReplica, ProducerSnapsh
     @Override
     public void prepareToSend(SnapshotMetadata snapshot) throws IOException {
         update();
-        boolean needsPrefix =
-                AppendState.after(snapshot).nextOffset() > log.deletedOffset();
-        if ((needsPrefix && producers.appliedIndex() < recoveredIndex)
-                || log.missingCompactedOffset() > 0) {
+        boolean needsPrefix = AppendState.after(snapshot).nextOffset() > log.deletedOffset();
+        if ((needsPrefix && producers.appliedIndex() < recoveredIndex) || log.missingCompactedOffset() > 0) {
             throw new IOException("the compacted records of " + group.id() + " are not available yet");
         }
     }

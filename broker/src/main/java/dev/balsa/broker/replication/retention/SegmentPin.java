@@ -46,8 +46,8 @@ public final class SegmentPin {
         lastPollNanos = nowNanos;
         long durableIndex = state.durableIndex();
         long deletableBytes = log.bytesPendingDeletion();
-        coversLogStart = coversLogStart
-                || durableIndex >= log.snapshotMetadata().id().index();
+        coversLogStart =
+                coversLogStart || durableIndex >= log.snapshotMetadata().id().index();
         isSettled = coversLogStart && deletableBytes == 0;
         if (!coversLogStart
                 || (deletableBytes > 0 && durableIndex < group.status().commitIndex())) {

@@ -16,15 +16,14 @@ class AbandonedTopicsTest {
     private static final int HOUR_MS = 3_600_000;
     private static final long RETENTION_MS = 90_000;
 
-    private final CoordinatorFixture fixture = new CoordinatorFixture(
-            Copy.of(GroupSettings.DEFAULT)
-                    .with(GroupSettings::maxSessionTimeoutMs, HOUR_MS)
-                    .with(GroupSettings::defaultSessionTimeoutMs, HOUR_MS)
-                    .with(GroupSettings::defaultRebalanceTimeoutMs, HOUR_MS)
-                    .with(GroupSettings::offsetRetentionMs, RETENTION_MS)
-                    .with(GroupSettings::maxMembers, 10)
-                    .with(GroupSettings::maxStateBytes, 1 << 20)
-                    .build());
+    private final CoordinatorFixture fixture = new CoordinatorFixture(Copy.of(GroupSettings.DEFAULT)
+            .with(GroupSettings::maxSessionTimeoutMs, HOUR_MS)
+            .with(GroupSettings::defaultSessionTimeoutMs, HOUR_MS)
+            .with(GroupSettings::defaultRebalanceTimeoutMs, HOUR_MS)
+            .with(GroupSettings::offsetRetentionMs, RETENTION_MS)
+            .with(GroupSettings::maxMembers, 10)
+            .with(GroupSettings::maxStateBytes, 1 << 20)
+            .build());
 
     private void submit(GroupRequest request) {
         var reply = fixture.submit(request, 0);
