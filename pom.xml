@@ -58,7 +58,6 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hppc.version>0.10.0</hppc.version>
     <jetty.version>12.1.13</jetty.version>
-    <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <jte.version>3.2.5</jte.version>
     <junit.version>6.1.3</junit.version>
@@ -305,16 +304,6 @@
         <groupId>org.hdrhistogram</groupId>
         <artifactId>HdrHistogram</artifactId>
         <version>${hdrhistogram.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-core</artifactId>
-        <version>${jmh.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-generator-annprocess</artifactId>
-        <version>${jmh.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.kafka</groupId>

@@ -191,10 +191,6 @@ public final class RecordBatch {
         return bytes.getShort(BatchLayout.ATTRIBUTES) & 0xFFFF;
     }
 
-    public boolean hasValidChecksum() {
-        return computeChecksum(bytes) == checksum();
-    }
-
     static int computeChecksum(ByteBuffer batch) {
         CRC32C crc = new CRC32C();
         int start = batch.position() + BatchLayout.ATTRIBUTES;
