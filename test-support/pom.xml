@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>balsa-test-support</artifactId>
-  <name>Balsa test-support: a file system that simulates power cuts, and a compiler for mutants</name>
+  <name>Balsa test-support: simulated power cuts, mutants and other aids for tests</name>
 
   <dependencies>
     <dependency>

@@ -9,6 +9,7 @@ import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
+import dev.balsa.chaos.history.WorkloadProgress;
 import dev.balsa.chaos.plan.FaultKind;
 import java.io.IOException;
 import java.util.ArrayList;

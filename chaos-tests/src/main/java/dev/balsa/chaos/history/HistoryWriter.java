@@ -31,6 +31,7 @@ public final class HistoryWriter implements HistoryRecorder, AutoCloseable {
     private final long startNs;
     private final BufferedWriter file;
     private final Thread thread;
+    private final WorkloadProgress workloads = new WorkloadProgress();
     private ArrayDeque<Stamped> queue = new ArrayDeque<>();
     private int queuedWeight;
     private long nextOperation = 1;
@@ -85,6 +86,16 @@ public final class HistoryWriter implements HistoryRecorder, AutoCloseable {
         append(event, 1 + (event instanceof HistoryEvent.Succeeded ok ? weight(ok.response()) : 0));
     }
 
+    /** Whether every workload has as many successful operations as the checker requires. */
+    public boolean hasEnoughSuccesses() {
+        lock.lock();
+        try {
+            return workloads.voidReasons(false).isEmpty();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     private static int weight(Request request) {
         return request instanceof Request.Send send ? send.values().length : 0;
     }
@@ -114,6 +125,11 @@ public final class HistoryWriter implements HistoryRecorder, AutoCloseable {
             }
             queue.add(new Stamped(nanoTime.getAsLong() - startNs, event));
             queuedWeight += weight;
+            if (event instanceof HistoryEvent.Joined(int process, String load)) {
+                workloads.joined(process, load);
+            } else if (event instanceof HistoryEvent.Succeeded) {
+                workloads.succeeded(event.process(), false);
+            }
             notEmpty.signal();
         } finally {
             lock.unlock();

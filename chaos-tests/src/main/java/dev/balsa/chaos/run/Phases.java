@@ -2,7 +2,7 @@ package dev.balsa.chaos.run;
 
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryEvent.Phase;
-import dev.balsa.chaos.history.HistoryRecorder;
+import dev.balsa.chaos.history.HistoryWriter;
 import dev.balsa.chaos.nemesis.Nemesis;
 import dev.balsa.chaos.nemesis.PlanTime;
 import dev.balsa.chaos.plan.Plan;
@@ -17,13 +17,17 @@ import java.util.function.Consumer;
  *
  * @param progress receives one line per phase
  */
-public record Phases(HistoryRecorder history, Load load, Consumer<String> progress) {
+public record Phases(HistoryWriter history, Load load, Consumer<String> progress) {
     /** The time that a healed cluster has to become healthy. */
     public static final Duration HEAL_TIMEOUT = Duration.ofSeconds(60);
 
     private static final long READ_TIMEOUT_MS = 60_000;
     /** Duration of traffic after healing, to detect partitions that do not recover. */
     private static final long RECOVERY_TRAFFIC_MS = 5_000;
+    /** The most that a run is extended for a workload with too few operations, as on a slow machine. */
+    private static final long MAX_EXTENSION_MS = 30_000;
+
+    private static final long POLL_MS = 250;
     /** Allows for several rebalances that each wait for a session to expire. */
     private static final long KAFKA_PROGRESS_TIMEOUT_MS = 120_000;
 
@@ -72,6 +76,9 @@ public record Phases(HistoryRecorder history, Load load, Consumer<String> progre
         boolean hasResumed = attempt(() -> load.awaitKafkaProgress(KAFKA_PROGRESS_TIMEOUT_MS));
         boolean isRead = attempt(() -> {
             awaitHealth.run();
+            for (long ms = 0; ms < MAX_EXTENSION_MS && !history.hasEnoughSuccesses(); ms += POLL_MS) {
+                PlanTime.elapse(POLL_MS);
+            }
             load.stop();
             begin(Phase.FINAL_READ, "reading everything");
             load.readAll(READ_TIMEOUT_MS);

@@ -2,6 +2,7 @@ package dev.balsa.chaos.history;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -34,6 +35,22 @@ class HistoryWriterTest {
 
     @TempDir
     Path directory;
+
+    @Test
+    void successesAreEnoughOnlyOnceTheSlowestWorkloadHasTen() throws IOException {
+        Request request = new Request.Admin("move");
+        try (HistoryWriter writer = HistoryWriter.create(directory.resolve("history.jsonl"), HEADER, () -> 0)) {
+            writer.event(new HistoryEvent.Joined(1, "admin"));
+            writer.event(new HistoryEvent.Joined(2, "moves"));
+            for (int i = 0; i < 20; i++) {
+                assertFalse(writer.hasEnoughSuccesses());
+                int process = 1 + i / 10;
+                writer.rejected(2, writer.invoked(2, request), request, "busy");
+                writer.succeeded(process, writer.invoked(process, request), request, new Response.Done());
+            }
+            assertTrue(writer.hasEnoughSuccesses());
+        }
+    }
 
     @Test
     void everyEventRoundTrips() throws IOException {

@@ -21,7 +21,7 @@ final class BufferPool {
         this.allocator = allocator;
     }
 
-    /** A pool of direct buffers aligned for direct I/O. */
+    /** A pool of block-aligned direct buffers. */
     static BufferPool direct(int bufferBytes, int maxSpare) {
         return new BufferPool(bufferBytes, maxSpare, bytes -> FileIo.aligned(bytes, FileIo.BLOCK_BYTES));
     }

@@ -1,10 +1,8 @@
 package dev.balsa.log.segment;
 
 import dev.balsa.log.entry.EntryFrame;
-import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.log.Entry;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +15,6 @@ public final class DirectSegmentWriter implements AutoCloseable {
     private final SegmentDirectory directory;
     private final SegmentHeader header;
     private final OpenFiles.Lease file;
-    private final OpenFiles.@Nullable Lease directIo;
     private RollPolicy policy;
     private long nextIndex;
 
@@ -26,13 +23,6 @@ public final class DirectSegmentWriter implements AutoCloseable {
         this.directory = directory;
         this.header = segment.header();
         this.file = directory.lease(segment.path());
-        try {
-            this.directIo = directory.leaseDirect(segment.path());
-        } catch (IOException | RuntimeException e) {
-            try (file) {
-                throw e;
-            }
-        }
         this.policy = new RollPolicy(
                 end.filePosition(),
                 end.lastKind(),
@@ -84,28 +74,11 @@ public final class DirectSegmentWriter implements AutoCloseable {
         if (!skip(entries)) {
             return null;
         }
-        EntryWriter.write(entries, position, directory.pool.writeBuffers, this::write);
+        EntryWriter.write(entries, position, directory.pool.writeBuffers, file.handle()::write);
         return new EntryRefs(
                 header.baseOffset(),
                 position,
                 entries.stream().map(EntryFrame::header).toList());
-    }
-
-    /**
-     * Uses direct I/O for data that will not be read soon, since filling the page cache dominates the cost of a write.
-     * Partial blocks are buffered, because another thread may be writing the rest of the block.
-     */
-    private void write(ByteBuffer bytes, long at) throws IOException {
-        int from = bytes.position();
-        int head = (int) (-at & (FileIo.BLOCK_BYTES - 1));
-        int alignedBytes = (bytes.remaining() - head) & -FileIo.BLOCK_BYTES;
-        if (directIo == null || alignedBytes <= 0) {
-            file.handle().write(bytes, at);
-            return;
-        }
-        file.handle().write(bytes.slice(from, head), at);
-        directIo.handle().write(bytes.slice(from + head, alignedBytes), at + head);
-        file.handle().write(bytes.position(from + head + alignedBytes), at + head + alignedBytes);
     }
 
     /** Starts asynchronous writeback, to shorten the next {@link #force}. */
@@ -120,10 +93,6 @@ public final class DirectSegmentWriter implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        try (file) {
-            if (directIo != null) {
-                directIo.close();
-            }
-        }
+        file.close();
     }
 }

@@ -19,7 +19,7 @@ final class EntryWriter {
     static void write(List<Entry> entries, long position, BufferPool buffers, Target target) throws IOException {
         ByteBuffer buffer = buffers.acquire();
         try {
-            // Give the buffer the same block alignment as the file, for direct I/O.
+            // A full buffer then ends at a block boundary of the file.
             buffer.position((int) (position % FileIo.BLOCK_BYTES)).mark();
             long at = position;
             for (Entry entry : entries) {

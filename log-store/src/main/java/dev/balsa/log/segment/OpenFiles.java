@@ -21,8 +21,7 @@ final class OpenFiles {
     private final FileIo io;
     private final int maxOpen;
 
-    /** @param direct opened with {@link FileIo#openDirect}, which needs a separate descriptor */
-    private record Key(SegmentDirectory owner, Path path, boolean direct) {}
+    private record Key(SegmentDirectory owner, Path path) {}
 
     private final Map<Key, OpenFile> files = new HashMap<>();
     /** Lets a log close without visiting the files of all others. */
@@ -77,35 +76,25 @@ final class OpenFiles {
 
     /** Opens an existing file, or uses it if it is open already. */
     Lease lease(SegmentDirectory owner, Path path) throws IOException {
-        return lease(new Key(owner, path, false));
-    }
-
-    /** Leases a file for direct I/O. */
-    Lease leaseDirect(SegmentDirectory owner, Path path) throws IOException {
-        return lease(new Key(owner, path, true));
-    }
-
-    private Lease lease(Key key) throws IOException {
+        Key key = new Key(owner, path);
         Lease cached = leaseCached(key);
         // Opened outside the lock: one slow disk access must not stop every reader.
-        return cached != null ? cached : add(key, key.direct ? io.openDirect(key.path) : io.open(key.path));
+        return cached != null ? cached : add(key, io.open(path));
     }
 
     /** Creates a file that must not exist. */
     Lease create(SegmentDirectory owner, Path path) throws IOException {
         invalidate(owner, path);
-        return add(new Key(owner, path, false), io.create(path));
+        return add(new Key(owner, path), io.create(path));
     }
 
     /** Must be called before a file is deleted or replaced, since its name will then refer to another file. */
     void invalidate(SegmentDirectory owner, Path path) throws IOException {
         List<FileHandle> unused = new ArrayList<>();
         synchronized (files) {
-            for (boolean direct : new boolean[] {false, true}) {
-                OpenFile file = files.get(new Key(owner, path, direct));
-                if (file != null) {
-                    invalidate(file, unused);
-                }
+            OpenFile file = files.get(new Key(owner, path));
+            if (file != null) {
+                invalidate(file, unused);
             }
         }
         closeAll(unused);

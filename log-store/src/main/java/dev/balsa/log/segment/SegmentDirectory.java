@@ -57,11 +57,6 @@ final class SegmentDirectory {
         return invalidateIfClosed(pool.files.lease(this, file));
     }
 
-    /** Leases a file for direct I/O; null if readers are expected. */
-    OpenFiles.@Nullable Lease leaseDirect(Path file) throws IOException {
-        return servesReaders ? null : invalidateIfClosed(pool.files.leaseDirect(this, file));
-    }
-
     private OpenFiles.Lease invalidateIfClosed(OpenFiles.Lease lease) throws IOException {
         if (closed) {
             // A reader that raced with close() must not leak its file into the pool.

@@ -150,7 +150,6 @@ public final class SegmentWriter {
         if (readOnly.getAsBoolean() && state.unforcedBytes() + state.directBytes() > 0) {
             force(group);
         }
-        // Do not defer this to the next fsync: until then a new leader would keep bypassing the page cache.
         group.segments().setServesReaders(group.servesReaders());
         EntryTail.Front front = state.storable(BATCH_BYTES);
         while (!front.entries().isEmpty()) {

@@ -96,16 +96,6 @@ class OpenFilesTest {
         assertEquals(1, disk.openHandles());
     }
 
-    /** A direct I/O handle is a separate descriptor and would keep writing to the deleted file. */
-    @Test
-    void invalidation_covers_direct_io_handles() throws IOException {
-        lease("a").close();
-        files.leaseDirect(owner, DIRECTORY.resolve("a")).close();
-        assertEquals(2, disk.openHandles());
-        files.invalidate(owner, DIRECTORY.resolve("a"));
-        assertEquals(0, disk.openHandles());
-    }
-
     @Test
     void the_same_path_of_another_log_is_another_file() throws IOException {
         lease("a").close();

@@ -23,12 +23,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that direct-to-segment writes are as durable as journal writes, with and without direct I/O. */
-@ParameterizedClass
-@ValueSource(booleans = {true, false})
+/** Tests that direct-to-segment writes are as durable as journal writes. */
 class DirectSegmentWritesTest {
     private static final int ENTRY_BYTES = 10_000;
 
@@ -42,8 +38,7 @@ class DirectSegmentWritesTest {
     private final PartitionLog log = fixture.create(1);
     private long lastIndex;
 
-    DirectSegmentWritesTest(boolean servesReaders) throws IOException {
-        log.setServesReaders(servesReaders);
+    DirectSegmentWritesTest() throws IOException {
         lastIndex = fillUntilCheckpoint(fixture, log, ENTRY_BYTES);
     }
 
@@ -144,8 +139,7 @@ class DirectSegmentWritesTest {
     }
 
     @Test
-    void newLeaderUsesPageCacheImmediately() {
-        log.setServesReaders(true);
+    void anAppendIsOneWriteToEachFile() {
         log.onCommitted(append().index());
         fixture.runUntilIdle();
         long before = fixture.disk.count(DiskOperation.WRITE);

@@ -18,7 +18,6 @@ import dev.balsa.chaos.workload.Bootstrap;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.chaos.workload.WorkloadContext;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -26,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,7 +50,7 @@ class LoadTest {
             cluster.balsa("topic", "create", "load", "--partitions", Integer.toString(PARTITIONS))
                     .expectSuccess();
             try (HistoryWriter history = HistoryWriter.create(file, header(), System::nanoTime)) {
-                run(cluster, history, file);
+                run(cluster, history);
             }
         }
         CheckResult checkResult = HistoryChecker.check(HistoryFile.open(file));
@@ -86,7 +84,7 @@ class LoadTest {
                 HistoryHeader.Limits.DEFAULT);
     }
 
-    private static void run(ProcessCluster cluster, HistoryWriter history, Path file) throws Exception {
+    private static void run(ProcessCluster cluster, HistoryWriter history) throws Exception {
         try (Load load = new Load(
                 LoadKind.all(),
                 new Bootstrap(cluster.bootstrap(), Map.of()),
@@ -104,37 +102,13 @@ class LoadTest {
             Awaitility.await()
                     .pollInterval(1, TimeUnit.SECONDS)
                     .atMost(1, TimeUnit.MINUTES)
-                    .until(() -> System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(12) && slowest(file) >= 10);
+                    .until(() -> System.nanoTime() - startNanos > TimeUnit.SECONDS.toNanos(12)
+                            && history.hasEnoughSuccesses());
             load.stop();
             history.event(new HistoryEvent.PhaseBegan(Phase.FINAL_READ));
             load.readAll(60_000);
             history.event(new HistoryEvent.PhaseBegan(Phase.END));
         }
-    }
-
-    private static long slowest(Path file) throws IOException {
-        long fewest = Long.MAX_VALUE;
-        for (LoadKind kind : LoadKind.all()) {
-            fewest = Math.min(fewest, succeeded(file, kind));
-        }
-        return fewest;
-    }
-
-    /** Counts lines of text, since the last one may still be half written. */
-    private static long succeeded(Path file, LoadKind kind) throws IOException {
-        List<String> lines = Files.readAllLines(file);
-        Set<String> processes = lines.stream()
-                .filter(line -> line.endsWith("\"type\":\"join\",\"load\":\"" + kind.text() + "\"}"))
-                .map(LoadTest::process)
-                .collect(Collectors.toSet());
-        return lines.stream()
-                .filter(line -> line.contains(",\"type\":\"ok\",") && processes.contains(process(line)))
-                .count();
-    }
-
-    /** Returns the process field of a history line. */
-    private static String process(String line) {
-        return line.substring(line.indexOf("\"p\":"), line.indexOf(",\"type\""));
     }
 
     private static Verdict verdict(CheckResult checkResult, Anomaly anomaly) {

@@ -33,7 +33,6 @@ class VerifyTest {
             cluster.up();
             String bootstrap = cluster.bootstrap();
             Path output = HOME.resolve("on/report");
-            // There is about one reassignment per second, and a run with fewer than ten is void.
             assertEquals(
                     ExitCode.OK,
                     run("verify", "-b", bootstrap, "--seconds", "24", "--seed", "3", "--output", output.toString()),

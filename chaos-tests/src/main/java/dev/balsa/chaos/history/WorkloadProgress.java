@@ -1,4 +1,4 @@
-package dev.balsa.chaos.check;
+package dev.balsa.chaos.history;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -10,7 +10,7 @@ import java.util.TreeMap;
  * Counts successful operations per workload. A workload whose requests were all rejected would otherwise pass every
  * check.
  */
-final class WorkloadProgress {
+public final class WorkloadProgress {
     /** A workload with fewer successful operations makes the run inconclusive. */
     private static final long MIN_SUCCESSES = 10;
 
@@ -22,11 +22,11 @@ final class WorkloadProgress {
         private long afterFirstFault;
     }
 
-    void joined(int process, String load) {
+    public void joined(int process, String load) {
         byProcess.put(process, byName.computeIfAbsent(load, name -> new Successes()));
     }
 
-    void succeeded(int process, boolean isAfterFault) {
+    public void succeeded(int process, boolean isAfterFault) {
         Successes successes = byProcess.get(process);
         if (successes != null) {
             successes.all++;
@@ -35,7 +35,7 @@ final class WorkloadProgress {
     }
 
     /** Returns the reasons why the run is inconclusive. */
-    List<String> voidReasons(boolean hasFaults) {
+    public List<String> voidReasons(boolean hasFaults) {
         List<String> reasons = new ArrayList<>();
         byName.forEach((load, successes) -> {
             if (successes.all < MIN_SUCCESSES) {
