@@ -5,12 +5,15 @@ import dev.balsa.chaos.disk.FaultyLibc;
 import dev.balsa.chaos.net.Impairment;
 import dev.balsa.chaos.net.NetworkLab;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Probes whether this machine supports a {@link LabCluster} and all fault kinds. */
 public final class LabCapability {
+    private static final Path LOCK = Path.of("/run/balsa-probe.lock");
     private static final int PROBE_NETWORK = 250;
     private static final long PROBE_BYTES = 1L << 30;
     private static final int PROBE_PERCENT = 50;
@@ -33,8 +36,8 @@ public final class LabCapability {
             missing.add("simulated power cuts (" + disks + ")");
         }
         probe(missing, "disk and clock fault injection", () -> FaultyLibc.compile(scratch));
-        probe(missing, "memory and CPU limits", LabCapability::limits);
-        probe(missing, "network namespaces and link impairment", () -> network(scratch));
+        probe(missing, "memory and CPU limits", () -> alone(LabCapability::limits));
+        probe(missing, "network namespaces and link impairment", () -> alone(() -> network(scratch)));
         return missing.isEmpty()
                 ? ""
                 : String.join("; ", missing)
@@ -47,6 +50,14 @@ public final class LabCapability {
             probe.run();
         } catch (IOException e) {
             missing.add(what + " (" + e.getMessage() + ")");
+        }
+    }
+
+    /** All processes probe with the same names, and would remove each other's resources as leftovers. */
+    private static synchronized void alone(Probe probe) throws IOException {
+        try (FileChannel file = FileChannel.open(LOCK, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                var _ = file.lock()) {
+            probe.run();
         }
     }
 
