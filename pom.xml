@@ -480,6 +480,8 @@
             <forkCount>${balsa.test.forks}</forkCount>
             <reuseForks>true</reuseForks>
             <trimStackTrace>false</trimStackTrace>
+            <!-- To target/surefire-reports, since the output of parallel tests would be interleaved. -->
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <!-- Test JVMs exit too soon to benefit from the C2 compiler. -->
             <argLine>-XX:TieredStopAtLevel=1 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xmx${balsa.test.heap} -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} ${balsa.test.args}</argLine>
           </configuration>

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * records must survive, corrupt data must never be served, and the broker must repair itself. If it cannot start, it
  * gets an empty disk and rejoins as a new replica.
  *
- * <p>For a longer run: {@code mvn -o verify -pl broker -am -Dtest=DiskCorruptionTest
+ * <p>For a longer run: {@code mvn verify -Pfull -pl broker -am -Dtest=DiskCorruptionTest
  * -Dsurefire.failIfNoSpecifiedTests=false -Dbalsa.test.args="-Dbalsa.corruptions=500"}.
  */
 @Tag("long")

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * same run without the bug.
  */
 @Tag("long")
+@Tag("full")
 class SimulatedMutantsTest {
     private static final int MAX_SEEDS = 6;
     private static final int MAX_RANDOM_SEEDS = 200;

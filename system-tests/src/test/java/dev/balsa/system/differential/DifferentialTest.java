@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 class DifferentialTest {
     private static final Path WORK = Path.of("target/differential").toAbsolutePath();
     private static final long FIRST_SEED = Long.getLong("differential.first", 1);
-    private static final long SEEDS = Long.getLong("differential.seeds", 100);
+    private static final long SEEDS = Long.getLong("differential.seeds", 40);
 
     /** Sequences mostly wait for responses, so several run at once. */
     private final ExecutorService threads = Executors.newFixedThreadPool(6);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
  * Takes crash images of a running broker's disk at random times. A broker must recover from each without intervention,
  * with every record acknowledged before the image was taken.
  *
- * <p>For a longer run: {@code mvn -o verify -pl system-tests -am -Dtest=PowerCutImagesTest
+ * <p>For a longer run: {@code mvn verify -Pfull -pl system-tests -am -Dtest=PowerCutImagesTest
  * -Dsurefire.failIfNoSpecifiedTests=false -Dbalsa.test.args="-Dbalsa.chaos.images=1000"}.
  */
 @Tag("long")

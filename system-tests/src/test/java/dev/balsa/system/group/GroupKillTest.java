@@ -26,11 +26,12 @@ import org.junit.jupiter.api.Timeout;
  * replaced, and their coordinator is killed. Verifies that no record is lost or read by two members of one generation,
  * committed offsets never decrease, and no healthy member is evicted.
  *
- * <p>For a longer, randomised run: {@code mvn -o verify -pl system-tests -am -Dtest=GroupKillTest
+ * <p>For a longer, randomised run: {@code mvn verify -Pfull -pl system-tests -am -Dtest=GroupKillTest
  * -Dsurefire.failIfNoSpecifiedTests=false -Dbalsa.test.args="-Dbalsa.chaos.group.minutes=10"}. On an idle machine this
  * also enforces the latency bounds.
  */
 @Tag("long")
+@Tag("full")
 @Timeout(3_600)
 class GroupKillTest {
     private static final long MINUTES = Long.getLong("balsa.chaos.group.minutes", 0);

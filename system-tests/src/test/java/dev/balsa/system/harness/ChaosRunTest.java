@@ -54,8 +54,8 @@ class ChaosRunTest {
                 .toList();
         Plan plan = PlanGenerator.generate(
                 seed, PlanOptions.of(seconds * 1_000, Nemesis.kinds(), partitions, List.of(RunOptions.GROUP)));
-        String replay = "-Dtest=ChaosRunTest -Dbalsa.test.args=\"-Dbalsa.chaos.seed=" + seed + " -Dbalsa.chaos.seconds="
-                + seconds + "\"";
+        String replay = "-Plong -Dtest=ChaosRunTest -Dbalsa.test.args=\"-Dbalsa.chaos.seed=" + seed
+                + " -Dbalsa.chaos.seconds=" + seconds + "\"";
         CheckResult checkResult = run("mixed", plan, replay, new HistoryHeader.MinimumActivity(2_000, 8));
         assertEquals(List.of(), checkResult.found(), replay);
         assertEquals(List.of(), checkResult.voidReasons(), () -> "the run proves nothing: " + replay);
