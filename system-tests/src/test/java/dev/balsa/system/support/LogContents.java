@@ -45,8 +45,7 @@ public final class LogContents {
     }
 
     /**
-     * @throws AssertionError if an offset is missing, a record is not one of the load's, or the end is not reached in
-     *     time
+     * @throws AssertionError if an offset is missing, a record is not one of the load's, or the read stalls
      */
     public static LogContents read(String bootstrap, String topic, int partitions) {
         LogContents contents = new LogContents(partitions);
@@ -62,10 +61,14 @@ public final class LogContents {
             long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
             while (!ends.entrySet().stream().allMatch(end -> consumer.position(end.getKey()) >= end.getValue())) {
                 if (System.nanoTime() - deadlineNanos > 0) {
-                    throw new AssertionError(
-                            "the end " + ends + " was not reached within " + TIMEOUT.toSeconds() + " s");
+                    throw new AssertionError("no record arrived for " + TIMEOUT.toSeconds() + " s at the positions "
+                            + all.stream().map(consumer::position).toList() + "; the ends are " + ends);
                 }
-                consumer.poll(Duration.ofMillis(200)).forEach(contents::addRecord);
+                // An unthrottled load can have written millions of records, so only a stall is a timeout.
+                for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(200))) {
+                    contents.addRecord(record);
+                    deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+                }
             }
         }
         return contents;
