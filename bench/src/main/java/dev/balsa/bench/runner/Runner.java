@@ -68,6 +68,7 @@ public final class Runner {
         try {
             measurement.run(trial);
         } catch (Exception | AssertionError e) {
+            // The remaining trials continue, and the report names only the failed trial, so print the cause here.
             e.printStackTrace(System.err);
             report.addFailure(subject + " in round " + round + "; its data and logs are in " + directory);
             return;

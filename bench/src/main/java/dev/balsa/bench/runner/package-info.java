@@ -1,4 +1,4 @@
-/** What all scenarios share: options, rounds, work directories, waiting, resource use and the report. */
+/** Runs benchmark scenarios: parses options, alternates rounds, measures resource usage and reports results. */
 @NullMarked
 package dev.balsa.bench.runner;
 

@@ -13,7 +13,7 @@ import java.util.List;
 
 /** Prints a topic as a table or as JSON. */
 final class TopicView {
-    /** What a health check adds to a partition's JSON. Its leader is more recent than that of the metadata. */
+    /** A partition's replication status from a health check. Its leader is newer than the one in the metadata. */
     private record Progress(
             int partition,
             int leader,
