@@ -9,6 +9,8 @@ import dev.balsa.broker.peer.protocol.UnaryCalls;
 import dev.balsa.common.error.ErrorReason;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
 import io.grpc.MethodDescriptor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +23,14 @@ public interface BrokerChannels {
     /** Returns a shared channel, or null if the broker's endpoint is unknown. */
     @Nullable
     Channel channel(int brokerId);
+
+    /** Returns channels whose calls pass through the interceptor. */
+    default BrokerChannels with(ClientInterceptor interceptor) {
+        return brokerId -> {
+            Channel channel = channel(brokerId);
+            return channel == null ? null : ClientInterceptors.intercept(channel, interceptor);
+        };
+    }
 
     /** Returns channels that forward requests with a client's principal and address. */
     default BrokerChannels onBehalfOf(RequestContext client) {

@@ -12,6 +12,7 @@ import dev.balsa.broker.cluster.session.BrokerSession;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.BrokerChannels;
+import dev.balsa.broker.peer.CallerVerification;
 import dev.balsa.broker.peer.ControllerClient;
 import dev.balsa.broker.peer.ControllerHandler;
 import dev.balsa.broker.peer.ControllerService;
@@ -26,6 +27,7 @@ import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.BindableService;
+import io.grpc.ClientInterceptor;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
@@ -47,7 +49,9 @@ final class ControlPlane {
     final MaintenanceClient maintenancePeers;
     final ClusterRecovery recovery;
     final List<BindableService> peerServices;
+    final CallerVerification callers;
     private final GrpcPeerTransport transport;
+
     /** @param registration first called by {@link BrokerSession#tick}, once the listeners are bound */
     ControlPlane(
             BrokerContext context,
@@ -70,13 +74,19 @@ final class ControlPlane {
                 this::isDead,
                 id -> id == context.brokerId() || replication.transport.isConnected(id),
                 replication.host::prioritize);
-        peerChannels = context.openChannels("peer requests", addresses::endpoint, reconnects);
-        relayChannels = context.openChannels("console requests", addresses::endpoint, reconnects);
+        ClientInterceptor caller = CallerVerification.caller(context.brokerId(), detector.startId());
+        callers = new CallerVerification(detector);
+        peerChannels = context.openChannels("peer requests", addresses::endpoint, reconnects)
+                .with(caller);
+        relayChannels = context.openChannels("console requests", addresses::endpoint, reconnects)
+                .with(caller);
         IntFunction<String> forwardTo = id -> metadata.image().broker(id) == null ? "" : addresses.endpoint(id);
         forwarding = new ForwardingChannels(
-                context.openChannels("forwarded requests", forwardTo, reconnects),
-                context.openChannels("forwarded fetches", forwardTo, reconnects),
-                context.openChannels("forwarded group requests", forwardTo, reconnects));
+                context.openChannels("forwarded requests", forwardTo, reconnects)
+                        .with(caller),
+                context.openChannels("forwarded fetches", forwardTo, reconnects).with(caller),
+                context.openChannels("forwarded group requests", forwardTo, reconnects)
+                        .with(caller));
 
         var repairs = new RepairClient(identity.clusterId(), peerChannels);
         machines.cleaner.copyFrom(repairs::readCompacted);

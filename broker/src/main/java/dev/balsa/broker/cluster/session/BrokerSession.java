@@ -89,6 +89,10 @@ public final class BrokerSession {
             }
             callInFlight = true;
         }
+        if (registered && isRegisteredElsewhere()) {
+            LOG.warn("The metadata lists other addresses for broker {}; registering again", brokerId);
+            registered = false;
+        }
         if (registered && !mayAwaitLostEntry()) {
             heartbeat();
         } else {
@@ -100,6 +104,18 @@ public final class BrokerSession {
     private boolean mayAwaitLostEntry() {
         MetadataImage image = metadata.image();
         return image.version() < requiredVersion && image.fenced().size() != fencedAtRegistration;
+    }
+
+    /** A delayed request of an earlier run can replace the registration, and clients then cannot find this broker. */
+    private boolean isRegisteredElsewhere() {
+        MetadataImage image = metadata.image();
+        BrokerRegistration listed = image.broker(brokerId);
+        BrokerRegistration self = registration.get();
+        return image.version() >= requiredVersion
+                && listed != null
+                && !(listed.endpoint().equals(self.endpoint())
+                        && listed.peerEndpoint().equals(self.peerEndpoint())
+                        && listed.kafkaEndpoint().equals(self.kafkaEndpoint()));
     }
 
     private void register() {

@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
@@ -72,6 +74,33 @@ class BrokerSessionTest {
         assertFalse(session.isReady(), "the registration is at index 5, nothing is applied here");
         image = MetadataImage.EMPTY.withVersion(5);
         assertTrue(session.isReady());
+    }
+
+    @Test
+    void registersAgainIfTheMetadataListsAnotherAddress() {
+        var elsewhere = new BrokerRegistration(1, SELF.incarnation(), "other:1", "p:1", "", false);
+        image = listing(elsewhere, 4);
+        register(5);
+        session.tick();
+        assertEquals(1, link.registrations.size(), "the image precedes the registration");
+        link.heartbeats.getLast().complete(List.of());
+
+        image = listing(elsewhere, 6);
+        nowNanos += 500;
+        session.tick();
+        assertFalse(session.isReady());
+        link.registrations.get(1).complete(7L);
+        image = listing(SELF, 7);
+        session.tick();
+        assertEquals(2, link.registrations.size());
+        assertTrue(session.isReady());
+    }
+
+    private static MetadataImage listing(BrokerRegistration broker, long version) {
+        return new ImageBuilder(MetadataImage.EMPTY)
+                .apply(new MetadataRecord.BrokerRegistered(broker))
+                .version(version)
+                .image();
     }
 
     @Test
