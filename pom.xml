@@ -412,6 +412,9 @@
             <compilerArgs>
               <arg>-Xlint:${balsa.lint}</arg>
               <arg>-Werror</arg>
+              <!-- A broken link would otherwise fail only the Javadoc of a release. -->
+              <arg>-Xdoclint:reference</arg>
+              <arg>-Xdoclint/package:dev.balsa.*,-dev.balsa.proto.*</arg>
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
               <arg>-XDcompilePolicy=simple</arg>

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Totals over the seeds of one run. Filled by {@link SimulationRun}, in order of the seeds. */
+/** Totals over the seeds of one run. Results are added in order of the seeds. */
 public final class RunSummary {
     /** A run with at least this many seeds must reach every rare state. */
     public static final int SEEDS_FOR_ALL_RARE_STATES = 500;

@@ -192,7 +192,8 @@ public final class Prober implements AutoCloseable {
                             responded(discovery, peer, request, response);
                         } else if (status.getCode() == Status.Code.UNIMPLEMENTED) {
                             misdirected.remove(id);
-                            report(id, peer, "it runs an older version of Balsa, or this is not its peer.listener");
+                            // The node may have moved and left its address to another server, so try the next one.
+                            failed(id, peer, "it runs an older version of Balsa, or this is not its peer.listener");
                             discovery.onFailure(id, Discovery.ProbeFailure.UNSUPPORTED);
                         } else {
                             Throwable cause = status.getCause();

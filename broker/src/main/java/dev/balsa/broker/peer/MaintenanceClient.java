@@ -21,6 +21,8 @@ import dev.balsa.proto.internal.v1.TruncateStatesRequest;
 import dev.balsa.raft.ReplicaId;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -47,16 +49,20 @@ public final class MaintenanceClient implements RecoveryPeers {
     private final VerifiedDirectories verified;
     private final IntFunction<String> endpoints;
     private final CallChannels network;
+    private final ClientInterceptor caller;
 
     /**
      * @param endpoints maps a broker id to the host:port of its peer listener, or to an empty string if that is unknown
+     * @param caller names this node in forwarded requests; see {@link CallerVerification}
      */
     public MaintenanceClient(
             BrokerIdentity identity,
             LocalRecovery local,
             VerifiedDirectories verified,
             IntFunction<String> endpoints,
-            CallChannels network) {
+            CallChannels network,
+            ClientInterceptor caller) {
+        this.caller = caller;
         this.identity = identity;
         this.local = local;
         this.verified = verified;
@@ -145,8 +151,10 @@ public final class MaintenanceClient implements RecoveryPeers {
     /** Forwards a client's request; fails with {@link FailureException}. */
     public <Q, R> CompletableFuture<R> forward(
             RequestContext client, int brokerId, MethodDescriptor<Q, R> method, Q request) {
+        UnaryOperator<Channel> headers =
+                channel -> CallOrigin.onBehalfOf(client, ClientInterceptors.intercept(channel, caller));
         // The target is known to have started, so a missing service means an older version and retries cannot help.
-        return send(brokerId, method, request, FORWARD_TIMEOUT_MS, channel -> CallOrigin.onBehalfOf(client, channel))
+        return send(brokerId, method, request, FORWARD_TIMEOUT_MS, headers)
                 .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(
                         isUnimplemented(thrown)
                                 ? Failure.of(

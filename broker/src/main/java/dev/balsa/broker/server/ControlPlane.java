@@ -161,7 +161,8 @@ final class ControlPlane {
                 localRecovery,
                 detector,
                 addresses::endpoint,
-                context.network().calls());
+                context.network().calls(),
+                caller);
         recovery = new ClusterRecovery(
                 storage.self(),
                 () -> addresses.current().keySet(),

@@ -28,7 +28,8 @@ class MaintenanceClientTest {
                     null,
                     null,
                     _ -> name,
-                    endpoint -> InProcessChannelBuilder.forName(endpoint).build());
+                    endpoint -> InProcessChannelBuilder.forName(endpoint).build(),
+                    CallerVerification.caller(1, 1));
             assertEquals(ErrorReason.NO_LEADER, reason(client.inspect(2)));
             assertEquals(
                     ErrorReason.UNSUPPORTED_VERSION,

@@ -13,7 +13,7 @@ import dev.balsa.simulation.engine.Randomness;
 import dev.balsa.simulation.engine.Trace;
 import java.util.List;
 
-/** Executes an {@link OperatorScript} on simulated machines. */
+/** Executes an {@code OperatorScript} on simulated machines. */
 final class SimulatedOperator {
     /** Probability that a wiped or restored broker also crashes while it rejoins. */
     private static final double CRASH_PROBABILITY = 0.4;

@@ -2,7 +2,7 @@ package dev.balsa.kafka.network;
 
 import org.jspecify.annotations.Nullable;
 
-/** The cancellation state behind a {@link RequestContext}. Thread-safe. */
+/** The cancellation state behind a {@code RequestContext}. Thread-safe. */
 final class Cancellation {
     private volatile boolean cancelled;
     private volatile @Nullable Runnable handler;

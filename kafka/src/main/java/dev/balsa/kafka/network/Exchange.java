@@ -38,7 +38,7 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.SaslAuthenticateRequest;
 import org.jspecify.annotations.Nullable;
 
-/** One request, from its frame to its encoded response. Only the {@link RequestContext} methods are thread-safe. */
+/** One request, from its frame to its encoded response. Only the {@code RequestContext} methods are thread-safe. */
 final class Exchange implements KafkaRequest {
     /** Smaller responses are not charged: a connection has few at a time. */
     private static final int UNCHARGED_RESPONSE_BYTES = 16 << 10;

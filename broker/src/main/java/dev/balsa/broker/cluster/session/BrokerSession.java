@@ -23,6 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class BrokerSession {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerSession.class);
+    private static final int REGISTRATIONS_PER_WARNING = 200;
 
     private final int brokerId;
     private final Supplier<BrokerRegistration> registration;
@@ -38,6 +39,7 @@ public final class BrokerSession {
     private long rejectedSinceNanos;
     private boolean rejected;
     private boolean unreachable;
+    private long failedRegistrations;
 
     private volatile boolean registered;
     private volatile long requiredVersion = Long.MAX_VALUE;
@@ -175,6 +177,9 @@ public final class BrokerSession {
         if (registered && !unreachable) {
             unreachable = true;
             LOG.warn("heartbeat to the controller failed: {}: {}", failure.reason(), failure.message());
+        }
+        if (!registered && ++failedRegistrations % REGISTRATIONS_PER_WARNING == 0) {
+            LOG.warn("this broker is not registered yet: {}: {}", failure.reason(), failure.message());
         }
         return registered ? settings.heartbeatNanos() : settings.retryNanos();
     }
