@@ -62,7 +62,8 @@ final class TopicConfigs {
     /**
      * Adds an option, unless Balsa behaves as it asks anyway.
      *
-     * @throws org.apache.kafka.common.errors.ApiException INVALID_CONFIG if the value is null or asks for another behavior
+     * @throws org.apache.kafka.common.errors.ApiException INVALID_CONFIG if the value is null or asks for another
+     *     behavior
      */
     static void put(Map<String, String> configs, String name, @Nullable String value) {
         if (value == null) {
