@@ -20,11 +20,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A chaos run of under a minute with all workloads, which stops at the first expected anomaly. */
+/**
+ * A chaos run of about a minute with all workloads, which stops at the first expected anomaly. It has no time limit of
+ * its own: a lost write may show only in the final read, however long the machine takes to get there.
+ */
 final class ShortRun {
-    /** Time limit for detection, including broker startup. */
-    static final long LIMIT_SECONDS = 45;
-
     private static final int BROKERS = 3;
     private static final int NETWORK = 42;
     private static final int PARTITIONS = 6;
@@ -71,21 +71,15 @@ final class ShortRun {
                 new HistoryHeader.MinimumActivity(1_000, plan.faults().size()));
         long startNanos = System.nanoTime();
         AnomalyMonitor watch = new AnomalyMonitor(history, wanted);
-        boolean mayTakeLonger = wanted.equals(EnumSet.allOf(Anomaly.class));
-        new ChaosRun(
-                        options,
-                        () -> watch.getAsBoolean() || (!mayTakeLonger && seconds(startNanos) > LIMIT_SECONDS),
-                        line -> {})
-                .run(history);
+        new ChaosRun(options, watch, line -> {}).run(history);
         watch.checkNow();
         double seconds = watch.found().isEmpty() ? seconds(startNanos) : watch.seconds();
         CheckResult checkResult = HistoryChecker.check(HistoryFile.open(history));
         Set<Anomaly> others = EnumSet.noneOf(Anomaly.class);
         checkResult.found().forEach(verdict -> others.add(verdict.anomaly()));
         others.removeAll(watch.found());
-        Set<Anomaly> inTime = seconds <= LIMIT_SECONDS || mayTakeLonger ? watch.found() : EnumSet.noneOf(Anomaly.class);
         return new Outcome(
-                inTime,
+                watch.found(),
                 others,
                 seconds,
                 !checkResult.voidReasons().isEmpty(),
