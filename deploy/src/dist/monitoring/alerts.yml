@@ -98,6 +98,45 @@ groups:
           summary: '{{ $labels.directory }} on {{ $labels.instance }} is full and accepts no records.'
           description: 'Delete records or topics, or enlarge the disk. Writes resume automatically.'
 
+      - alert: BalsaDiskFilling
+        expr: balsa_disk_full_in_seconds < 12 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A data directory of {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}.'
+          description: 'Shorten the retention, delete topics or enlarge the disk.'
+
+      - alert: BalsaLimitNear
+        expr: balsa_limit_level == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} uses over 80 % of its limit {{ $labels.limit }}.'
+          description: 'Run `balsa cluster limits`, which names the remedy.'
+
+      - alert: BalsaLimitReached
+        expr: balsa_limit_level == 2
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} has reached its limit {{ $labels.limit }} and rejects new clients.'
+          description: 'Run `balsa cluster limits`, which names the remedy.'
+
+      - alert: BalsaCertificateExpiring
+        expr: balsa_certificate_remaining_seconds < 7 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: 'A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
+          description: 'Replace the files. The node reloads them without a restart.'
+
+      - alert: BalsaBrokerSlow
+        expr: balsa_slow == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is slow and leaves its leaderships to other brokers.'
+          description: 'Run `balsa cluster health`, which names the cause.'
+
       - alert: BalsaSlowFsync
         expr: histogram_quantile(0.99, rate(balsa_log_fsync_duration_seconds_bucket[5m])) > 0.25
         for: 10m

@@ -41,6 +41,7 @@ class BrokerLayersTest {
             List.of("replication"),
             List.of("metadata"),
             List.of("security"),
+            List.of("limit"),
             List.of("config", "error", "fault"));
 
     @Test

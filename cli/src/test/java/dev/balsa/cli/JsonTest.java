@@ -38,7 +38,8 @@ class JsonTest {
     @ParameterizedTest
     @CsvSource({
         "BrokerDescription, id endpoint peerEndpoint incarnation alive controllerVoter lastContactMs leaders replicas disk"
-                + " corruptRanges repairedRanges rack state",
+                + " corruptRanges repairedRanges rack state limits",
+        "BrokerDescription$Limit, name unit used max rejections level remedy",
         "ClusterDescription, clusterId controller controllerEpoch brokers topics partitions leaderless underReplicated"
                 + " problems warnings",
         "ClusterDescription$Problem, kind broker message",

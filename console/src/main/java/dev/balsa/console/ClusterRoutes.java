@@ -5,6 +5,8 @@ import dev.balsa.broker.api.admin.BrokerStats;
 import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.PartitionHealth;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.BrokerState;
 import dev.balsa.broker.metadata.ClusterMembership;
@@ -58,7 +60,10 @@ final class ClusterRoutes {
             boolean controllerOnly,
             long lastContactMs,
             int leaders,
-            int replicas) {}
+            int replicas,
+            List<LimitBody> limits) {}
+
+    record LimitBody(String name, Limit.Unit unit, long used, long max, long rejections, LimitUsage.Level level) {}
 
     /** @param partitions indexed by partition number */
     record TopicBody(String name, boolean internal, List<PartitionBody> partitions) {}
@@ -153,7 +158,16 @@ final class ClusterRoutes {
                 registration.controllerOnly(),
                 broker.lastContactMs(),
                 broker.leaders(),
-                broker.replicas());
+                broker.replicas(),
+                broker.limits().stream()
+                        .map(use -> new LimitBody(
+                                use.limit().id(),
+                                use.limit().unit(),
+                                use.used(),
+                                use.max(),
+                                use.rejections(),
+                                use.level()))
+                        .toList());
     }
 
     private static PartitionBody partition(PartitionHealth partition) {

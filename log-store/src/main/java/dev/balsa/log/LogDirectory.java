@@ -12,7 +12,16 @@ import java.util.concurrent.Future;
  * LogDirectories}. Thread-safe; no method does I/O.
  */
 public interface LogDirectory {
+    /**
+     * @param usedBytes the size of the logs and of the journal
+     * @param availableBytes what can be written before the directory becomes read-only; {@link Long#MAX_VALUE} if
+     *     unknown
+     */
+    record Space(long usedBytes, long availableBytes) {}
+
     Path directory();
+
+    Space space();
 
     /** The current number of groups. */
     int groupCount();
@@ -35,6 +44,12 @@ public interface LogDirectory {
     long syncNanos();
 
     SyncTimes syncTimes();
+
+    /** Whether the last few fsyncs were all slow. Replicas then give up their leaderships. */
+    boolean hasSlowSyncs();
+
+    /** Makes the replicas behave as on a slow disk, for as long as the broker is slow for any reason. */
+    void setBrokerSlow(boolean isSlow);
 
     /**
      * Has the journal thread fsync the journal, which reveals a stalled disk even when nothing is being written.

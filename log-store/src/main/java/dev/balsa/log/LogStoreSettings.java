@@ -109,6 +109,15 @@ public record LogStoreSettings(
                 preallocatesJournal);
     }
 
+    /**
+     * The descriptors that the logs may hold at most: the cached files, or those that await an fsync, and the journals.
+     *
+     * @param allowed the limit of the process
+     */
+    public long maxFileDescriptors(long allowed, int directories) {
+        return Math.max(segments.maxOpenFiles(), allowed / 2) + (long) journalFiles * directories;
+    }
+
     /** @param directories number of directories that the process opens with these settings */
     public void requireFileDescriptors(FileIo io, int directories) throws IOException {
         long perDirectory = (long) segments.maxOpenFiles() + journalFiles;

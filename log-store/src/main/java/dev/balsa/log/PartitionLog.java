@@ -53,6 +53,9 @@ public interface PartitionLog extends GroupLog {
      */
     void setServesReaders(boolean enabled);
 
+    /** Sets how long the log accepts data entries on a full disk (default {@link SpacePriority#NORMAL}). */
+    void setSpacePriority(SpacePriority priority);
+
     /** The size at which a segment rolls, as set by the stored control entries. */
     long segmentBytes();
 

@@ -10,7 +10,7 @@ import java.util.function.Function;
 
 /**
  * Copies a public record with named changes, so that settings need no method per component: {@code
- * Copy.of(PartitionSettings.DEFAULT).with(PartitionSettings::maxProducers, 10).build()}. Not thread-safe.
+ * Copy.of(PartitionSettings.DEFAULT).with(PartitionSettings::maxFetchWaiters, 10).build()}. Not thread-safe.
  */
 public final class Copy<R extends Record> {
     /** A method reference to an accessor. It is serializable, which reveals its name. */

@@ -56,6 +56,11 @@ public final class ClockExchange implements Discovery {
     }
 
     @Override
+    public int minIntervalMs(int nodeId) {
+        return probes.minIntervalMs(nodeId);
+    }
+
+    @Override
     public void onResponse(NodeState request, NodeState response) throws IOException {
         Long sent = sentMs.remove(response.getNodeId());
         if (sent != null && response.hasSystemTimeMs()) {

@@ -24,6 +24,11 @@ public interface Discovery {
     /** Builds the next request for a node. */
     NodeState request(int nodeId);
 
+    /** Returns the time after a successful probe of a node before which no other is needed. */
+    default int minIntervalMs(int nodeId) {
+        return 0;
+    }
+
     /** Returns why the sender of a response is not the node that was addressed, although it has that node's id. */
     default Optional<String> checkSender(NodeState response) {
         return Optional.empty();

@@ -1,17 +1,25 @@
 package dev.balsa.broker.bootstrap;
 
+import com.google.protobuf.CodedOutputStream;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.proto.internal.v1.LineageState;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
 
 /**
  * The file {@code balsa.history}: two preallocated slots that are overwritten in turn, so that an update survives a
  * torn write and needs no free space. A slot holds CRC32C (4 bytes), version (4), sequence number (8), length (4) and a
- * {@link LineageState}. Not thread-safe.
+ * {@link LineageState}. In version 2 the state is compressed with zlib; that is used only if it would not fit
+ * otherwise. Not thread-safe.
  */
 final class LineageFile {
     static final String NAME = "balsa.history";
@@ -19,6 +27,7 @@ final class LineageFile {
     private static final int HEADER_BYTES = 20;
     static final int MAX_STATE_BYTES = SLOT_BYTES - HEADER_BYTES;
     private static final int VERSION = 1;
+    private static final int COMPRESSED_VERSION = 2;
 
     private final FileIo io;
     private final Path directory;
@@ -51,13 +60,16 @@ final class LineageFile {
                 if (length < 0 || length > MAX_STATE_BYTES || checksum != checksum(slot, length)) {
                     continue;
                 }
-                if (version != VERSION) {
+                if (version != VERSION && version != COMPRESSED_VERSION) {
                     throw new IOException(
                             path + " has format version " + version + ". Start the newer Balsa that wrote it.");
                 }
                 if (number > sequence) {
                     sequence = number;
-                    newest = LineageState.parseFrom(slot.slice(HEADER_BYTES, length));
+                    InputStream bytes = new ByteArrayInputStream(slot.array(), HEADER_BYTES, length);
+                    try (InputStream in = version == VERSION ? bytes : new InflaterInputStream(bytes)) {
+                        newest = LineageState.parseFrom(in);
+                    }
                 }
             }
         }
@@ -69,14 +81,19 @@ final class LineageFile {
         return newest;
     }
 
-    /** Durably replaces the state, which must fit {@link #MAX_STATE_BYTES}. */
-    void write(LineageState state) throws IOException {
+    /** Durably replaces the state. Returns false, and writes nothing, if it does not fit. */
+    boolean write(LineageState state) throws IOException {
         long next = sequence + 1;
+        ByteBuffer slot = encode(next, state);
+        if (slot.remaining() > SLOT_BYTES) {
+            return false;
+        }
         try (FileHandle file = io.open(path)) {
-            file.write(encode(next, state), (next % 2) * SLOT_BYTES);
+            file.write(slot, (next % 2) * SLOT_BYTES);
             file.force();
         }
         sequence = next;
+        return true;
     }
 
     private void create() throws IOException {
@@ -93,11 +110,28 @@ final class LineageFile {
         io.rename(temporary, path);
     }
 
-    private static ByteBuffer encode(long number, LineageState state) {
-        byte[] bytes = state.toByteArray();
+    private static ByteBuffer encode(long number, LineageState state) throws IOException {
+        boolean fits = state.getSerializedSize() <= MAX_STATE_BYTES;
+        byte[] bytes = fits ? state.toByteArray() : compress(state);
         ByteBuffer slot = ByteBuffer.allocate(HEADER_BYTES + bytes.length);
-        slot.putInt(0).putInt(VERSION).putLong(number).putInt(bytes.length).put(bytes);
+        slot.putInt(0)
+                .putInt(fits ? VERSION : COMPRESSED_VERSION)
+                .putLong(number)
+                .putInt(bytes.length)
+                .put(bytes);
         return slot.putInt(0, checksum(slot, bytes.length)).flip();
+    }
+
+    /** All lineages list the same partners. In a fixed order, each list after the first takes a few bytes. */
+    private static byte[] compress(LineageState state) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (OutputStream out = new DeflaterOutputStream(bytes)) {
+            CodedOutputStream coded = CodedOutputStream.newInstance(out);
+            coded.useDeterministicSerialization();
+            state.writeTo(coded);
+            coded.flush();
+        }
+        return bytes.toByteArray();
     }
 
     private static int checksum(ByteBuffer slot, int length) {

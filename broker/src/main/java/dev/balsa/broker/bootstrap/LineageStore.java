@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,8 @@ public final class LineageStore {
     private volatile DirectoryLineage own;
     private volatile Map<String, Integer> fenced;
     private boolean dirty;
+    /** Empty if it has to be computed again. */
+    private OptionalLong digest = OptionalLong.empty();
 
     private LineageStore(LineageFile file, LineageState state, Supplier<List<Long>> positions) {
         this.file = file;
@@ -76,6 +79,26 @@ public final class LineageStore {
         return own.toBuilder().addAllPositions(positions.get()).build();
     }
 
+    /** The partners of this node's lineage. */
+    Map<String, Long> partners() {
+        return own.getPartnersMap();
+    }
+
+    /** A hash of the last start and the partners of all lineages. Nodes that know the same have the same one. */
+    synchronized long digest() {
+        if (digest.isEmpty()) {
+            digest = OptionalLong.of(
+                    peers.values().stream().mapToLong(LineageStore::hash).sum() + hash(own));
+        }
+        return digest.getAsLong();
+    }
+
+    private static long hash(DirectoryLineage lineage) {
+        return (LineageRelation.lastStart(lineage).getId()
+                        + lineage.getPartnersMap().hashCode())
+                * (2L * lineage.getIncarnation().hashCode() + 1);
+    }
+
     synchronized List<DirectoryLineage> peers() {
         return List.copyOf(peers.values());
     }
@@ -103,8 +126,12 @@ public final class LineageStore {
                 }
             });
         }
-        if (!merged.build().equals(known)) {
-            peers.putLast(lineage.getIncarnation(), merged.build());
+        DirectoryLineage latest = merged.build();
+        if (!latest.equals(known)) {
+            if (known == null || hash(known) != hash(latest)) {
+                digest = OptionalLong.empty();
+            }
+            peers.putLast(lineage.getIncarnation(), latest);
             dirty = true;
         }
     }
@@ -113,6 +140,7 @@ public final class LineageStore {
     synchronized void addPartner(DirectoryLineage peer) {
         remember(withPartner(peer, own));
         own = withPartner(own, peer);
+        digest = OptionalLong.empty();
         dirty = true;
     }
 
@@ -151,11 +179,11 @@ public final class LineageStore {
                 .setOwn(own)
                 .addAllPeers(peers.values())
                 .putAllFenced(fenced);
-        while (state.build().getSerializedSize() > LineageFile.MAX_STATE_BYTES) {
+        while (!file.write(state.build())) {
             state.removePeers(0);
             peers.pollFirstEntry();
+            digest = OptionalLong.empty();
         }
-        file.write(state.build());
         dirty = false;
     }
 }

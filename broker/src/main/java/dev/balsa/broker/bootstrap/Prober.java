@@ -173,6 +173,10 @@ public final class Prober implements AutoCloseable {
             peer.endpoint = endpoints.get(Math.floorMod(peer.failures, endpoints.size()));
             peer.channel = channels.apply(peer.endpoint);
         }
+        if (brokerRunning && peer.answered != null && nowMs - peer.sentMs < discovery.minIntervalMs(id)) {
+            peer.dueMs = nowMs + INTERVAL_MS;
+            return;
+        }
         NodeState request = discovery.request(id);
         if (brokerRunning && request.equals(peer.answered) && nowMs - peer.sentMs < UNCHANGED_INTERVAL_MS) {
             peer.dueMs = nowMs + INTERVAL_MS;

@@ -1,6 +1,7 @@
 package dev.balsa.broker.bootstrap;
 
 import dev.balsa.broker.bootstrap.BranchChecker.Verdict;
+import dev.balsa.broker.bootstrap.ProbeSchedule.Detail;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.peer.VerifiedDirectories;
 import dev.balsa.broker.peer.transport.PeerAdmission;
@@ -24,6 +25,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,9 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class RollbackDetector implements Discovery, PeerAdmission, VerifiedDirectories {
     private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);
     private static final int FLUSH_INTERVAL_MS = 250;
-    private static final int GOSSIP_INTERVAL_MS = 2_000;
-    private static final int GOSSIP_FANOUT = 8;
-    private static final int CONTACT_MS = 1_500;
+
     private static final int LAST_RETRIES_MS = 750;
     /** Exceeds the time between two probes of an address that alternates with one that times out. */
     private static final int FOREIGN_MS = 6_000;
@@ -72,6 +72,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     private final Prober prober;
     private final Host host;
     private final BranchChecker branches;
+    private final ProbeSchedule schedule;
     private final long checkUntilMs;
     private final long retryMs;
     private final Map<Integer, Long> failingSinceMs = new TreeMap<>();
@@ -79,7 +80,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     private final Map<Integer, Contact> contacts = new TreeMap<>();
     private final Map<Integer, Announcement> announced = new TreeMap<>();
     private final Map<Integer, ForeignNode> foreign = new TreeMap<>();
-    private final Map<Integer, Long> gossipDueMs = new TreeMap<>();
+
     private final Set<Integer> checked = new TreeSet<>();
     private final Set<Integer> reportingDuplicate = new TreeSet<>();
     private final Set<String> loggedRollbacks = new TreeSet<>();
@@ -96,6 +97,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         this.prober = prober;
         this.host = host;
         this.branches = new BranchChecker(store, host::listedAddresses);
+        this.schedule = new ProbeSchedule(self.getNodeId(), store, host::voterSets);
         prober.setBrokerRunning(false);
         this.retryMs = Math.min(LAST_RETRIES_MS, checkTimeoutMs);
         this.checkUntilMs = prober.nowMs() + checkTimeoutMs - retryMs;
@@ -181,6 +183,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
     public void maintain() throws IOException {
         revokeIf(peer -> store.fenced().containsKey(peer.getIncarnation())
                 || isDecommissioned(peer.getNodeId(), peer.getIncarnation()));
+        schedule.refresh(prober.nowMs(), admitted.keySet());
         if (prober.nowMs() >= flushDueMs) {
             flushDueMs = prober.nowMs() + FLUSH_INTERVAL_MS;
             flush();
@@ -209,23 +212,13 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
 
     @Override
     public NodeState request(int nodeId) {
-        boolean complete = !admitted.containsKey(nodeId) || prober.nowMs() >= gossipDueMs.getOrDefault(nodeId, 0L);
-        if (complete) {
-            gossipDueMs.put(nodeId, nextGossipMs(prober.nowMs(), self.getNodeId() + nodeId, admitted.size()));
-        }
-        return state(nodeId, complete).build();
+        return state(nodeId, schedule.next(nodeId, admitted.containsKey(nodeId), prober.nowMs()))
+                .build();
     }
 
-    /**
-     * Returns when a peer receives all lineages again. In a large cluster the peers take turns and pass on what they
-     * learn, since a message grows with the square of the number of nodes.
-     *
-     * @param phase spreads the peers over the intervals
-     */
-    static long nextGossipMs(long nowMs, int phase, int peers) {
-        int intervals = Math.max(1, Math.ceilDiv(peers, GOSSIP_FANOUT));
-        long skipped = Math.floorMod(phase - nowMs / GOSSIP_INTERVAL_MS - 1, intervals);
-        return nowMs + (skipped + 1) * GOSSIP_INTERVAL_MS;
+    @Override
+    public int minIntervalMs(int nodeId) {
+        return admitted.containsKey(nodeId) ? schedule.minIntervalMs(nodeId) : 0;
     }
 
     @Override
@@ -248,9 +241,13 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         if (response.getIdInUse()) {
             reportingDuplicate.add(id);
         }
+        Contact before = contacts.get(id);
         receive(
                 response,
-                request.getLineage().getPartnersMap().equals(store.own().getPartnersMap()));
+                !request.getBrief() && request.getLineage().getPartnersMap().equals(store.partners()));
+        @SuppressWarnings("ReferenceEquality") // Only accept() replaces the contact.
+        boolean isAccepted = contacts.get(id) != before;
+        schedule.onResponse(request, response, isAccepted);
     }
 
     @Override
@@ -272,7 +269,8 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         List<String> abandoned = verify(request, false) instanceof Verdict.Verified && exchangeFences(request)
                 ? receive(request, false)
                 : List.of();
-        return state(request.getNodeId(), request.getComplete())
+        Detail detail = request.getComplete() ? Detail.COMPLETE : request.getBrief() ? Detail.BRIEF : Detail.PAIR;
+        return state(request.getNodeId(), detail)
                 .addAllAbandonedBranches(abandoned)
                 .setIdInUse(isDuplicate(request))
                 .setDecommissioned(isDecommissioned(request.getNodeId(), request.getIncarnation()))
@@ -304,11 +302,16 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
                 && LineageRelation.reaches(hello.getJournalPositionsList(), peer.getPositionsList());
     }
 
-    private NodeState.Builder state(int receiverId, boolean complete) {
+    private NodeState.Builder state(int receiverId, Detail detail) {
+        boolean complete = detail == Detail.COMPLETE;
+        UnaryOperator<DirectoryLineage> trim = lineage ->
+                detail == Detail.BRIEF ? lineage.toBuilder().clearPartners().build() : lineage;
         NodeState.Builder state = self.toBuilder()
                 .setReceiverId(receiverId)
-                .setLineage(store.own())
+                .setBrief(detail == Detail.BRIEF)
+                .setLineage(trim.apply(store.own()))
                 .putAllFenced(store.fenced());
+        schedule.digest().ifPresent(state::setDigest);
         MetadataImage image = host.image();
         for (int id : image.membership().controllers()) {
             Optional.ofNullable(image.broker(id))
@@ -319,6 +322,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
             state.setRunning(running).setComplete(complete);
             store.peers().stream()
                     .filter(peer -> complete || peer.getNodeId() == receiverId)
+                    .map(trim)
                     .forEach(state::addKnown);
         }
         return state;
@@ -336,7 +340,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         switch (verdict) {
             case Verdict.Verified _ -> {}
             case Verdict.Unverified _ -> {
-                gossipDueMs.remove(id);
+                schedule.requireComplete(id);
                 // The address of an unverified fence is tried only if there is no other one.
                 if (!isDuplicate(peer) && (hasSameFences(peer) || !targets().containsKey(id))) {
                     announced.put(id, new Announcement(peer.getEndpoint(), peer.getIncarnation()));
@@ -382,7 +386,11 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         // The controllers may have changed while this node was away, or since its configuration was written.
         peer.getControllersMap().forEach((id, endpoint) -> announced.putIfAbsent(id, new Announcement(endpoint, "")));
         LineageRelation relation = store.relation(peer.getLineage());
-        if (relation instanceof LineageRelation.Forked fork) {
+        if (peer.getBrief() && !(relation instanceof LineageRelation.Continues)) {
+            // A fork is judged by its partners.
+            schedule.requireComplete(peer.getNodeId());
+            prober.probeNow(peer.getNodeId());
+        } else if (relation instanceof LineageRelation.Forked fork) {
             onRollbackOf(peer.getLineage(), fork);
         }
         boolean current = true;
@@ -390,7 +398,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
         for (DirectoryLineage known : peer.getKnownList()) {
             if (known.getIncarnation().equals(self.getIncarnation())) {
                 current = checkOwn(known, peer.getNodeId(), informed);
-            } else if (checkThirdParty(known, peer)) {
+            } else if (!peer.getBrief() && checkThirdParty(known, peer)) {
                 abandoned.add(known.getIncarnation());
             }
         }
@@ -518,7 +526,7 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
 
     private @Nullable Contact recentContact(int nodeId) {
         Contact contact = contacts.get(nodeId);
-        return contact != null && prober.nowMs() - contact.heardMs() < CONTACT_MS ? contact : null;
+        return contact != null && prober.nowMs() - contact.heardMs() < schedule.contactMs(nodeId) ? contact : null;
     }
 
     private void evict(Eviction.Cause cause, String detail) {

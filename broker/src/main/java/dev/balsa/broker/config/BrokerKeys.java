@@ -118,7 +118,7 @@ public final class BrokerKeys {
             "20000",
             "A preferred leader takes over after it has been a healthy follower for 1 to 1.5 times this long.");
     public static final ConfigKey<Integer> NUM_PARTITIONS =
-            key("num.partitions", ConfigType.number(1, 2_000), "1", "Default number of partitions for a new topic.");
+            key("num.partitions", ConfigType.number(1, 10_000), "1", "Default number of partitions for a new topic.");
     public static final ConfigKey<Integer> DEFAULT_REPLICATION_FACTOR = key(
             "default.replication.factor",
             ConfigType.number(0, 7),
@@ -235,11 +235,26 @@ public final class BrokerKeys {
             ConfigType.number(1_000, Integer.MAX_VALUE),
             "604800000",
             "Time without a transaction after which a transactional id is removed.");
+    public static final ConfigKey<Integer> PRODUCER_ID_EXPIRATION_MS = key(
+            "producer.id.expiration.ms",
+            ConfigType.number(1_000, Integer.MAX_VALUE),
+            "604800000",
+            "Time without a write after which a partition forgets an idempotent producer. Keep it above the producers' delivery.timeout.ms, or a retry may be written twice.");
+    public static final ConfigKey<Long> STATE_MAX_BYTES = key(
+            "state.max.bytes",
+            ConfigType.largeBytes(),
+            "0",
+            "Disk space for idle producers, transactional ids and groups, a third each. 0 means a tenth of the file system of the first data directory, and at least 48 MiB.");
+    public static final ConfigKey<Long> STATE_CACHE_BYTES = key(
+            "state.cache.bytes",
+            ConfigType.largeBytes(),
+            "0",
+            "Heap for recently used producers, idle transactional ids and empty groups, in the ratio 4:1:2. The others are read from disk. 0 means a ninth of the heap.");
     public static final ConfigKey<Integer> MAX_CONNECTIONS = key(
             "max.connections",
             ConfigType.number(1, 1_000_000),
             "4000",
-            "Maximum number of client connections. Each uses up to 50 KiB of heap.");
+            "Maximum number of client connections, over gRPC and Kafka's protocol together. Each uses up to 50 KiB of heap. A low open file limit lowers it.");
     public static final ConfigKey<Integer> MAX_CALLS_PER_CONNECTION = key(
             "max.calls.per.connection",
             ConfigType.number(1, 10_000),

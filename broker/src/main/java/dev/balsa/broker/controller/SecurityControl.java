@@ -32,8 +32,6 @@ final class SecurityControl {
     /** Bounds the size of one metadata log entry. */
     private static final int MAX_CHANGES = 1_000;
 
-    private static final int MAX_ENTRIES = 50_000;
-
     /** Keeps the listings of users and quotas, which have no pages, below 3 MiB. */
     private static final int MAX_USERS_OR_QUOTAS = 5_000;
 
@@ -50,8 +48,8 @@ final class SecurityControl {
         long added = changes.stream()
                 .filter(change -> !security.entries().containsKey(change.entry().key()))
                 .count();
-        if (added > 0 && security.entries().size() + added > MAX_ENTRIES) {
-            throw invalid("a cluster can have " + MAX_ENTRIES
+        if (added > 0 && security.entries().size() + added > SecurityImage.MAX_ENTRIES) {
+            throw invalid("a cluster can have " + SecurityImage.MAX_ENTRIES
                     + " ACLs, users and quotas; replace literal ACLs by prefixed ones");
         }
         return new CommandDecision(

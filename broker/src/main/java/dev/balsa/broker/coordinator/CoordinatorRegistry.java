@@ -4,6 +4,7 @@ import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.broker.replication.statemachine.ReplicaFactory;
 import dev.balsa.broker.replication.statemachine.StoredState;
 import dev.balsa.log.PartitionLog;
+import dev.balsa.log.SpacePriority;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.RaftGroup;
@@ -16,6 +17,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +50,7 @@ public abstract class CoordinatorRegistry<C extends Coordinator, S extends Store
         RaftGroupId group = log.descriptor().group();
         S store = stores.apply(group);
         store.load();
+        log.setSpacePriority(SpacePriority.HIGH);
         AtomicReference<C> started = new AtomicReference<>();
         host.start(log, raft, new RecordEntryFactory(wallClock), store.attach(log), handle -> {
             C coordinator = create(log.descriptor().partition(), handle, store);
@@ -73,7 +76,10 @@ public abstract class CoordinatorRegistry<C extends Coordinator, S extends Store
         host.stop(group, () -> {
             coordinator.listener().onHalted("stopped");
             // Queued after any pending checkpoint.
-            worker.execute(whenStopped);
+            worker.execute(() -> {
+                coordinator.listener().close();
+                whenStopped.run();
+            });
         });
     }
 
@@ -98,5 +104,10 @@ public abstract class CoordinatorRegistry<C extends Coordinator, S extends Store
 
     public List<C> all() {
         return List.copyOf(byGroup.values());
+    }
+
+    /** Returns the highest use of a resource by any replica. That replica is the first to reject requests. */
+    protected final long fullest(ToLongFunction<C> use) {
+        return byGroup.values().stream().mapToLong(use).max().orElse(0);
     }
 }

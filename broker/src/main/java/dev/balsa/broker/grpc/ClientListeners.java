@@ -1,5 +1,6 @@
 package dev.balsa.broker.grpc;
 
+import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.grpc.limits.CallLimiter;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.ConnectionLimiter;
@@ -66,12 +67,12 @@ public final class ClientListeners {
             EventLoops loops,
             Executor executor,
             ClientConnections connections,
-            int maxConnections,
+            ConnectionBudget budget,
             int maxCallsPerConnection) {
         BrokerTls certificates = security.tls();
         SslContext tls = certificates == null ? null : certificates.grpcListenerContext();
         CallAuthentication authentication = new CallAuthentication(security.authenticator(), loops.group());
-        ConnectionLimiter limiter = new ConnectionLimiter(connections, loops.group(), maxConnections, tls);
+        ConnectionLimiter limiter = new ConnectionLimiter(connections, loops.group(), budget, tls);
         ChannelFactory<? extends ServerChannel> listeners = new ReflectiveChannelFactory<>(loops.serverType());
         ChannelFactory<ServerChannel> limited = () -> {
             ServerChannel listener = listeners.newChannel();

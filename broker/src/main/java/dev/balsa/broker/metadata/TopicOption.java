@@ -23,7 +23,13 @@ public enum TopicOption {
             "bytes of each partition, -1 for no limit",
             true,
             "Partition size above which the oldest segments are deleted."),
-    SEGMENT_BYTES("segment.bytes", 1 << 20, Integer.MAX_VALUE, "bytes", true, "Size at which a segment is rolled."),
+    SEGMENT_BYTES(
+            "segment.bytes",
+            1 << 20,
+            Integer.MAX_VALUE,
+            "bytes",
+            true,
+            "Size at which a segment is rolled. A lower retention.bytes rolls it at half of that, but at 1 MiB or more."),
     SEGMENT_MS(
             "segment.ms",
             1,

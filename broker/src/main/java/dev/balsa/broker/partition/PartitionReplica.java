@@ -16,11 +16,11 @@ import dev.balsa.broker.partition.fetch.ReadPath;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.AbortedMemory;
+import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
 import dev.balsa.broker.partition.produce.ProducePath;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.produce.ProduceWrite;
-import dev.balsa.broker.partition.produce.UncommittedBytes;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.partition.produce.WriteQueue;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
@@ -101,8 +101,7 @@ public final class PartitionReplica implements TransactionParticipant {
             PartitionSettings settings,
             PartitionDependencies dependencies,
             ProducerStateStore.Saved saved,
-            UncommittedBytes brokerBudget,
-            AbortedMemory.Share abortedMemory,
+            PartitionBudgets budgets,
             Set<RaftGroupId> withOpenTransactions) {
         GroupDescriptor descriptor = log.descriptor();
         this.group = group;
@@ -113,9 +112,12 @@ public final class PartitionReplica implements TransactionParticipant {
         this.isMember = group.status().configuration().isMember(self);
         this.settings = settings;
         this.leadership = new PartitionLeadership(partition);
-        this.producers = new CommittedProducers(settings.maxProducers(), settings.producerExpiryMs(), saved);
+        this.producers = new CommittedProducers(
+                settings.producerExpiryMs(),
+                saved,
+                key -> dependencies.producerStates().find(group.id(), key));
         this.appliedIndex = saved.appliedIndex();
-        this.abortedMemory = abortedMemory;
+        this.abortedMemory = budgets.aborted().new Share();
         this.withOpenTransactions = withOpenTransactions;
         this.reads = new ReadPath(
                 group, log, partition, leadership, producers, settings, dependencies.clock(), dependencies.coldReads());
@@ -126,9 +128,10 @@ public final class PartitionReplica implements TransactionParticipant {
                 settings,
                 dependencies.clock(),
                 reads::startOffset,
-                brokerBudget,
+                budgets,
                 abortedMemory);
-        this.saver = new ProducerStateSaver(group.id(), producers, dependencies.producerStates(), group::execute);
+        this.saver = new ProducerStateSaver(
+                group.id(), producers, dependencies.producerStates(), budgets.producers(), group::execute);
         this.reassignment =
                 new ReassignmentDriver(group, dependencies.targetAssignments().apply(group.id()));
         this.control = new ControlPath(group, leadership);
@@ -143,7 +146,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 dependencies.retention().policies().apply(group.id()));
         this.pin = new SegmentPin(
                 group, log, new StoredState(), dependencies.retention().settings());
-        this.snapshots = new ProducerSnapshots(group.id(), producers, dependencies.producerStates(), compaction);
+        this.snapshots = new ProducerSnapshots(group.id(), producers, dependencies.producerStates(), saver, compaction);
         this.recovery = new ReplicaRecovery(group, log, producers, saver, state -> {
             compaction.abandonFetch();
             produces.onSnapshotInstalled(state);
@@ -153,6 +156,10 @@ public final class PartitionReplica implements TransactionParticipant {
 
     public ReplicaRecovery recovery() {
         return recovery;
+    }
+
+    ProducerStateSaver producerState() {
+        return saver;
     }
 
     public RaftGroupId group() {
@@ -473,6 +480,7 @@ public final class PartitionReplica implements TransactionParticipant {
             leadership.halt();
             endLeadership();
             produces.onHalt();
+            saver.onHalt();
             control.onHalt();
             compaction.onHalt();
             publish();

@@ -8,6 +8,8 @@ import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.RaftGroup;
+import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -55,7 +57,7 @@ public final class ReplicaRecovery {
     /** Removes the entries after {@code lastIndex}, which ends at {@code endOffset}, from the producer state. */
     public CompletableFuture<?> truncateState(int forcedTerm, long lastIndex, long endOffset) {
         return onEventLoop(() -> mayChange(forcedTerm) && producers.appliedIndex() > lastIndex
-                ? replace(StateTruncation.truncate(producers, lastIndex, endOffset))
+                ? truncate(lastIndex, endOffset)
                 : CompletableFuture.<Void>completedFuture(null));
     }
 
@@ -77,7 +79,7 @@ public final class ReplicaRecovery {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         AppendState context = new AppendState(compactedOffset(), 0, log.deletedOffset(), 0);
-        return replace(StateTruncation.afterPrefix(lastIndex, context.nextOffset()))
+        return saver.replace(StateTruncation.afterPrefix(lastIndex, context.nextOffset()), List.of(), restore)
                 .thenApply(_ -> Optional.of(context));
     }
 
@@ -86,9 +88,12 @@ public final class ReplicaRecovery {
         return status.leader() == null && status.term() < forcedTerm && !saver.isSaving();
     }
 
-    private CompletableFuture<Void> replace(Saved state) {
-        CompletableFuture<Void> durable = saver.replace(state);
-        restore.accept(state);
-        return durable;
+    private CompletableFuture<Void> truncate(long lastIndex, long endOffset) {
+        try {
+            StateTruncation.Result truncated = StateTruncation.truncate(producers, saver, lastIndex, endOffset);
+            return saver.replace(truncated.state(), truncated.removedKeys(), restore);
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 }

@@ -2,9 +2,9 @@ package dev.balsa.broker.partition;
 
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.PartitionSettings;
-import dev.balsa.broker.partition.produce.AbortedMemory;
+import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.PartitionEntryFactory;
-import dev.balsa.broker.partition.produce.UncommittedBytes;
+import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
@@ -23,25 +23,15 @@ import org.jspecify.annotations.Nullable;
 public final class Replicas {
     private final RaftHost host;
     private final PartitionDependencies dependencies;
-    private final UncommittedBytes uncommitted;
-    private final AbortedMemory aborted;
+    private final PartitionBudgets budgets;
     private final ConcurrentSkipListMap<RaftGroupId, PartitionReplica> byGroup = new ConcurrentSkipListMap<>();
     private final ConcurrentHashMap<PartitionId, PartitionReplica> byPartition = new ConcurrentHashMap<>();
     private final Set<RaftGroupId> withOpenTransactions = new ConcurrentSkipListSet<>();
 
-    public Replicas(RaftHost host, PartitionDependencies dependencies) {
-        this(host, dependencies, UncommittedBytes.LIMIT_BYTES, AbortedMemory.LIMIT_BYTES);
-    }
-
-    /**
-     * @param maxUncommittedBytes the limit across all partitions that this broker leads
-     * @param maxAbortedBytes the heap for the aborted transactions of all replicas
-     */
-    public Replicas(RaftHost host, PartitionDependencies dependencies, long maxUncommittedBytes, long maxAbortedBytes) {
+    public Replicas(RaftHost host, PartitionDependencies dependencies, PartitionBudgets budgets) {
         this.host = host;
         this.dependencies = dependencies;
-        this.uncommitted = new UncommittedBytes(maxUncommittedBytes);
-        this.aborted = new AbortedMemory(maxAbortedBytes);
+        this.budgets = budgets;
     }
 
     /**
@@ -59,8 +49,8 @@ public final class Replicas {
         log.retainFrom(dependencies.producerStates().durableIndex(group) + 1);
         ReplicaHolder holder = new ReplicaHolder();
         host.start(log, raft, new PartitionEntryFactory(dependencies.retention().clock()), appliedIndex, handle -> {
-            PartitionReplica replica = new PartitionReplica(
-                    handle, log, settings, dependencies, saved, uncommitted, aborted.new Share(), withOpenTransactions);
+            PartitionReplica replica =
+                    new PartitionReplica(handle, log, settings, dependencies, saved, budgets, withOpenTransactions);
             holder.replica = replica;
             return replica.listener();
         });
@@ -102,6 +92,11 @@ public final class Replicas {
     /** Returns all replicas, ordered by group id. */
     public List<PartitionReplica> all() {
         return List.copyOf(byGroup.values());
+    }
+
+    /** Returns the producer state of all replicas, ordered by group id. */
+    public List<ProducerStateSaver> producerStates() {
+        return byGroup.values().stream().map(PartitionReplica::producerState).toList();
     }
 
     /** Returns the replicas that have an open transaction, ordered by group id. Does not visit the others. */

@@ -1,11 +1,15 @@
 package dev.balsa.broker.peer;
 
+import dev.balsa.broker.cluster.health.BrokerConditions;
 import dev.balsa.broker.cluster.health.BrokerReport;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.proto.internal.v1.GetReportResponse;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
 
@@ -28,7 +32,17 @@ final class ReportMessages {
                 .setClockSkewMs(report.expiry().clock().skewMs())
                 .setClockJumpMs(report.expiry().clock().jumpMs())
                 .setClockJumpRemainingMs(report.expiry().clock().remainingMs())
-                .setRetentionPaused(report.expiry().isRetentionPaused());
+                .setRetentionPaused(report.expiry().isRetentionPaused())
+                .setSlowness(report.conditions().slowness());
+        report.conditions().diskFullInMs().ifPresent(wire::setDiskFullInMs);
+        report.conditions().certificateRemainingMs().ifPresent(wire::setCertificateRemainingMs);
+        report.conditions()
+                .limits()
+                .forEach(usage -> wire.addLimitsBuilder()
+                        .setId(usage.limit().id())
+                        .setUsed(usage.used())
+                        .setMax(usage.max())
+                        .setRejections(usage.rejections()));
         report.replicas()
                 .forEach((group, replica) -> wire.addReplicas(encode(replica).setGroupId(group.value())));
         return wire.build();
@@ -82,7 +96,23 @@ final class ReportMessages {
                         new MajorityClock.Status(
                                 wire.getClockSkewMs(), wire.getClockJumpMs(), wire.getClockJumpRemainingMs()),
                         wire.getRetentionPaused()),
+                conditions(wire),
                 replicas);
+    }
+
+    /** Omits the limits of a newer release. */
+    private static BrokerConditions conditions(GetReportResponse wire) {
+        return new BrokerConditions(
+                wire.getLimitsList().stream()
+                        .flatMap(usage -> Limit.of(usage.getId()).stream()
+                                .map(limit ->
+                                        new LimitUsage(limit, usage.getUsed(), usage.getMax(), usage.getRejections())))
+                        .toList(),
+                wire.hasDiskFullInMs() ? OptionalLong.of(wire.getDiskFullInMs()) : OptionalLong.empty(),
+                wire.hasCertificateRemainingMs()
+                        ? OptionalLong.of(wire.getCertificateRemainingMs())
+                        : OptionalLong.empty(),
+                wire.getSlowness());
     }
 
     private static BrokerReport.Replica decode(GetReportResponse.Replica wire) {

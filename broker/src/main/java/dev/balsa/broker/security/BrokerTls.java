@@ -32,7 +32,9 @@ import org.slf4j.LoggerFactory;
 public final class BrokerTls {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerTls.class);
     private static final long REJECTION_LOG_INTERVAL_MS = 5_000;
-    private static final Duration EXPIRY_WARNING = Duration.ofDays(7);
+    /** How long before its expiry a certificate is reported. */
+    public static final Duration EXPIRY_WARNING = Duration.ofDays(7);
+
     private static final Duration EXPIRY_WARNING_INTERVAL = Duration.ofHours(1);
 
     private final boolean wantsClientCertificates;
@@ -97,6 +99,11 @@ public final class BrokerTls {
     /** When the first of this node's certificates expires. */
     public Instant expiry() {
         return contexts.get().expiry();
+    }
+
+    /** The time until {@link #expiry}; negative afterwards. */
+    public Duration remainingValidity() {
+        return Duration.between(clock.instant(), expiry());
     }
 
     /** Returns the chain that a client has presented, which is not validated yet; empty if there is none. */

@@ -64,7 +64,7 @@ record ApplicationLayer(
         KnownLeaders leaders = control.leaders;
         int brokerId = context.brokerId();
 
-        var memory = ClientMemory.forHeap(context.dependencies().platform().heapBytes());
+        ClientMemory memory = control.memory;
         var access = new AccessControl(
                 settings.authorization(),
                 metadata,

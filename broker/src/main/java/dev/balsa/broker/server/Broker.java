@@ -31,6 +31,7 @@ public final class Broker implements AutoCloseable {
     private static final long TICK_INTERVAL_MS = 50;
     private static final long ORPHAN_SWEEP_INTERVAL_MS = 3_000;
     private static final long SAVE_TIME_INTERVAL_MS = 1_000;
+    private static final long PRODUCER_EXPIRY_INTERVAL_MS = 1_000;
     /** Bounds the log that a restart has to replay. */
     private static final long STATE_FLUSH_INTERVAL_MS = 60_000;
     /** Bounds how long segment deletion waits for the producer state to be flushed. */
@@ -91,7 +92,6 @@ public final class Broker implements AutoCloseable {
                             machines,
                             control,
                             layer,
-                            listeners,
                             requests);
             schedulePeriodicTasks(layer, membership);
             started = true;
@@ -186,6 +186,7 @@ public final class Broker implements AutoCloseable {
                         SAVE_TIME_INTERVAL_MS,
                         SAVE_TIME_INTERVAL_MS,
                         () -> context.threads().state().execute(membership::saveTime)),
+                schedule(PRODUCER_EXPIRY_INTERVAL_MS, PRODUCER_EXPIRY_INTERVAL_MS, machines.producerExpiry::poll),
                 schedule(STATE_FLUSH_INTERVAL_MS, STATE_FLUSH_INTERVAL_MS, machines.producers::flush),
                 schedule(
                         REQUESTED_FLUSH_INTERVAL_MS,
@@ -202,6 +203,7 @@ public final class Broker implements AutoCloseable {
     private void tick() {
         try {
             control.disk.poll();
+            control.conditions.tick();
             control.session.tick();
             machines.metadataBarrier.tick(control.controller::readMetadataVersion);
             boolean ready = isReady();

@@ -7,6 +7,7 @@ import dev.balsa.broker.http.BrokerAccess;
 import dev.balsa.broker.http.metrics.CleanerMetrics;
 import dev.balsa.broker.http.metrics.ClientMetrics;
 import dev.balsa.broker.http.metrics.ClusterMetrics;
+import dev.balsa.broker.http.metrics.ConditionMetrics;
 import dev.balsa.broker.http.metrics.ExpiryMetrics;
 import dev.balsa.broker.http.metrics.GroupMetrics;
 import dev.balsa.broker.http.metrics.MetricSource;
@@ -57,7 +58,6 @@ final class BrokerMonitoring {
             StateMachines machines,
             ControlPlane control,
             ApplicationLayer layer,
-            Listeners listeners,
             RequestMetrics requests) {
         clock = context.clock();
         startNanos = clock.nanos();
@@ -83,7 +83,9 @@ final class BrokerMonitoring {
                 storage,
                 new CleanerMetrics(machines.cleaner),
                 new ExpiryMetrics(machines::expiry),
-                new ClientMetrics(layer.memory(), listeners::connections),
+                new ClientMetrics(
+                        layer.memory(), () -> (int) control.connections.usage().used()),
+                new ConditionMetrics(control.conditions::conditions),
                 new ClusterMetrics(
                         context.identity(),
                         metadata,

@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.peer.CallChannels;
 import dev.balsa.broker.peer.transport.RaftChannels;
@@ -12,7 +13,7 @@ import java.util.concurrent.Executor;
 /** Creates a broker's listeners and outbound channels. Close it after everything it created. */
 public interface BrokerNetwork extends AutoCloseable {
     /** @param callsPerConnection maximum concurrent calls on one connection */
-    record ClientLimits(int connections, int callsPerConnection) {}
+    record ClientLimits(ConnectionBudget connections, int callsPerConnection) {}
 
     /** Returns the channel factory for Raft traffic. */
     RaftChannels raftChannels(TransportSettings settings);

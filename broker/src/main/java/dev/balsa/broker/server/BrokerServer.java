@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigException;
+import dev.balsa.log.io.DescriptorShortage;
 import java.io.IOException;
 import java.security.Security;
 import java.time.Duration;
@@ -20,6 +21,9 @@ public final class BrokerServer {
 
     /** Exit code after a disk failure; check the data directory before reusing it. */
     public static final int DISK_FAILED = 74;
+
+    /** EX_OSERR of sysexits.h. */
+    private static final int OUT_OF_DESCRIPTORS = 71;
 
     private static final Duration DISK_PROBE_TIMEOUT = Duration.ofSeconds(10);
 
@@ -98,6 +102,13 @@ public final class BrokerServer {
      * middle of RocksDB's native shutdown. Peers and clients see a crash and fail over at once.
      */
     private static void haltAfterDiskFailure(String failure) {
+        if (DescriptorShortage.isCauseOf(failure)) {
+            LOG.error(
+                    "This broker has run out of file descriptors and exits with {}. The disk is intact; raise the open file limit of the process or of the system, and start it again: {}",
+                    OUT_OF_DESCRIPTORS,
+                    failure);
+            Runtime.getRuntime().halt(OUT_OF_DESCRIPTORS);
+        }
         LOG.error(
                 "the disk has failed and this broker exits with {}; check the disk before its data directory is used again: {}",
                 DISK_FAILED,

@@ -16,6 +16,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.compaction.CleanerSettings;
+import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.retention.TopicPolicies;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
@@ -47,8 +48,17 @@ public final class BrokerSettings {
     static final int TICK_MS = 50;
     private static final int EARLY_ELECTION_TICKS = 4;
     private static final int JOURNAL_BLOCK_BYTES = 4 << 10;
-    private static final int MAX_PARTITIONS_PER_TOPIC = 2_000;
-    private static final int MAX_PARTITIONS = 100_000;
+    private static final int MAX_PARTITIONS_PER_TOPIC = 10_000;
+    static final int MAX_PARTITIONS = 100_000;
+    private static final long MIN_STATE_BYTES = 48L << 20;
+    // The disk space of a row in the state database and in its snapshot file.
+    private static final int BYTES_PER_PRODUCER = 256;
+    private static final int BYTES_PER_TRANSACTIONAL_ID = 256;
+    /** For the JVM, the state database, the HTTP listener and connections that are being rejected. */
+    private static final int OTHER_DESCRIPTORS = 768;
+
+    private static final int DESCRIPTORS_PER_NODE = 16;
+    private static final int MIN_CONNECTIONS = 64;
     private static final int PRODUCER_ID_BLOCK = 1_000;
     private static final long REGISTRATION_RETRY_MS = 100;
 
@@ -335,8 +345,25 @@ public final class BrokerSettings {
     }
 
     PartitionSettings partition() {
-        return PartitionSettings.DEFAULT.withMaxBatchBytes(
-                Math.min(PartitionSettings.MAX_BATCH_BYTES_CAP, config.get(BrokerKeys.JOURNAL_FILE_BYTES) / 2));
+        return PartitionSettings.DEFAULT.with(
+                Math.min(PartitionSettings.MAX_BATCH_BYTES_CAP, config.get(BrokerKeys.JOURNAL_FILE_BYTES) / 2),
+                config.get(BrokerKeys.PRODUCER_ID_EXPIRATION_MS));
+    }
+
+    /** Returns the disk space for each of producers, transactional ids and groups. */
+    private long stateShare(long diskBytes) {
+        long configured = config.get(BrokerKeys.STATE_MAX_BYTES);
+        return (configured > 0 ? configured : Math.max(MIN_STATE_BYTES, diskBytes / 10)) / 3;
+    }
+
+    PartitionBudgets partitionBudgets(long heapBytes, long diskBytes) {
+        return PartitionBudgets.of(
+                heapBytes, cacheShare(heapBytes, 4), Math.max(1, stateShare(diskBytes) / BYTES_PER_PRODUCER));
+    }
+
+    private long cacheShare(long heapBytes, int sevenths) {
+        long configured = config.get(BrokerKeys.STATE_CACHE_BYTES);
+        return (configured > 0 ? configured : heapBytes / 9) / 7 * sevenths;
     }
 
     TopicDefaults topicDefaults() {
@@ -371,7 +398,7 @@ public final class BrokerSettings {
     }
 
     /** Groups may take a quarter of the heap, since a broker may host every partition of the group topic. */
-    GroupSettings groups(long heapBytes) {
+    GroupSettings groups(long heapBytes, long diskBytes) {
         GroupSettings defaults = GroupSettings.DEFAULT;
         int minMs = config.get(BrokerKeys.GROUP_MIN_SESSION_TIMEOUT_MS);
         int maxMs = config.get(BrokerKeys.GROUP_MAX_SESSION_TIMEOUT_MS);
@@ -384,15 +411,19 @@ public final class BrokerSettings {
                 Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES))
                         .toMillis(),
                 config.get(BrokerKeys.GROUP_MAX_SIZE),
-                heapBytes / 4 / groupTopicPartitions());
+                heapBytes / 4 / groupTopicPartitions(),
+                Math.max(1, stateShare(diskBytes) / groupTopicPartitions()),
+                cacheShare(heapBytes, 2) / groupTopicPartitions());
     }
 
-    /** Transactional ids may take an eighth of the heap. */
-    TransactionSettings transactions(long heapBytes) {
+    /** Unfinished transactions may take an eighth of the heap. */
+    TransactionSettings transactions(long heapBytes, long diskBytes) {
         return new TransactionSettings(
                 config.get(BrokerKeys.TRANSACTION_MAX_TIMEOUT_MS),
                 config.get(BrokerKeys.TRANSACTIONAL_ID_EXPIRATION_MS),
-                heapBytes / 8 / transactionTopicPartitions());
+                heapBytes / 8 / transactionTopicPartitions(),
+                Math.max(1, stateShare(diskBytes) / BYTES_PER_TRANSACTIONAL_ID / transactionTopicPartitions()),
+                cacheShare(heapBytes, 1) / transactionTopicPartitions());
     }
 
     int transactionTopicPartitions() {
@@ -477,9 +508,17 @@ public final class BrokerSettings {
         return Duration.ofMillis(config.get(BrokerKeys.SESSION_TIMEOUT_MS));
     }
 
-    BrokerNetwork.ClientLimits clientLimits() {
-        return new BrokerNetwork.ClientLimits(
-                config.get(BrokerKeys.MAX_CONNECTIONS), config.get(BrokerKeys.MAX_CALLS_PER_CONNECTION));
+    int maxCallsPerConnection() {
+        return config.get(BrokerKeys.MAX_CALLS_PER_CONNECTION);
+    }
+
+    /** Returns {@code max.connections}, or what storage and the peers leave of the process's file descriptors. */
+    int maxConnections(long maxOpenFiles, int nodes) {
+        long left = maxOpenFiles
+                - store().maxFileDescriptors(maxOpenFiles, dataDirectories().size())
+                - OTHER_DESCRIPTORS
+                - (long) DESCRIPTORS_PER_NODE * nodes;
+        return (int) Math.min(config.get(BrokerKeys.MAX_CONNECTIONS), Math.max(MIN_CONNECTIONS, left));
     }
 
     /** Empty if leader balancing is disabled. */

@@ -60,6 +60,11 @@ record BrokerThreads(
         unlessStopped(responses, () -> responses.execute(task));
     }
 
+    /** Runs a task on the state thread, or drops it during shutdown. */
+    void readStateUnlessStopped(Runnable task) {
+        unlessStopped(state, () -> state.execute(task));
+    }
+
     /** Schedules a task on the control thread, or drops it during shutdown. */
     void scheduleUnlessStopped(Runnable task, long delayNanos) {
         unlessStopped(control, () -> {

@@ -1,14 +1,18 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.health.BrokerInspector;
+import dev.balsa.broker.cluster.health.ConditionMonitor;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.cluster.session.BrokerSession;
+import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.BrokerChannels;
@@ -24,26 +28,37 @@ import dev.balsa.broker.peer.RepairService;
 import dev.balsa.broker.peer.ReportClient;
 import dev.balsa.broker.peer.ReportService;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
+import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.BindableService;
 import io.grpc.ClientInterceptor;
+import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Owns this broker's cooperation with its peers outside Raft: the controller session, health checks, disk repair
  * and recovery. It provides both the clients and the peer services for these.
  */
 final class ControlPlane {
+    private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
+
     final KnownLeaders leaders;
     final BrokerChannels peerChannels;
     final BrokerChannels relayChannels;
     final ForwardingChannels forwarding;
     final ControllerClient controller;
     final DiskMonitor disk;
+    final ClientMemory memory;
+    final ConnectionBudget connections;
+    final ConditionMonitor conditions;
     final BrokerSession session;
     final HealthChecker health;
     final MaintenanceClient maintenancePeers;
@@ -60,7 +75,8 @@ final class ControlPlane {
             MetadataSource metadata,
             Replication replication,
             StateMachines machines,
-            Supplier<BrokerRegistration> registration) {
+            Supplier<BrokerRegistration> registration)
+            throws IOException {
         BrokerIdentity identity = context.identity();
         BrokerStorage storage = context.storage();
         BrokerThreads threads = context.threads();
@@ -99,6 +115,22 @@ final class ControlPlane {
                 clock,
                 storage.state()::failure,
                 context.fatal());
+
+        memory = ClientMemory.forHeap(context.dependencies().platform().heapBytes());
+        connections = connectionBudget(context, metadata);
+        BrokerTls tls = node.security().tls();
+        conditions = new ConditionMonitor(
+                new ConditionMonitor.Sources(
+                        () -> Stream.of(machines.limits(), memory.limits(), List.of(connections.usage()))
+                                .flatMap(List::stream)
+                                .toList(),
+                        storage.logs().directories(),
+                        () -> tls == null
+                                ? OptionalLong.empty()
+                                : OptionalLong.of(tls.remainingValidity().toMillis()),
+                        replication.host::probeLoops,
+                        replication.host::wakeListeners),
+                clock);
 
         var handler = new ControllerHandler(
                 identity,
@@ -143,6 +175,7 @@ final class ControlPlane {
                 node::divergences,
                 () -> machines.cleaner.stats().failures(),
                 machines::expiry,
+                conditions::conditions,
                 BrokerSettings.TICK_MS);
         var inspector = new BrokerInspector(sources, reports, threads.control(), clock);
         health = new HealthChecker(
@@ -176,6 +209,21 @@ final class ControlPlane {
                 new ControllerService(handler),
                 new ReportService(identity, inspector),
                 new RecoveryService(identity.clusterId(), detector.startId(), localRecovery));
+    }
+
+    private static ConnectionBudget connectionBudget(BrokerContext context, MetadataSource metadata)
+            throws IOException {
+        long maxOpenFiles = context.dependencies().files().maxOpenFiles();
+        BrokerSettings settings = context.settings();
+        var budget = new ConnectionBudget(() ->
+                settings.maxConnections(maxOpenFiles, metadata.image().brokers().size()));
+        if (budget.max() < settings.config().get(BrokerKeys.MAX_CONNECTIONS)) {
+            LOG.warn(
+                    "Accepting only {} client connections, because this process may open only {} files; raise that limit (ulimit -n, LimitNOFILE) or lower max.connections",
+                    budget.max(),
+                    maxOpenFiles);
+        }
+        return budget;
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.security.BrokerSecurity;
@@ -16,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 record KafkaEndpoint(ListenerExtension.@Nullable Bound listener, Optional<Endpoint> endpoint) implements AutoCloseable {
     /** Binds the listener if it is configured, and registers it to be closed with the broker. */
-    static KafkaEndpoint open(BrokerContext context, ApplicationLayer layer, BrokerSecurity security)
+    static KafkaEndpoint open(
+            BrokerContext context, ApplicationLayer layer, BrokerSecurity security, ConnectionBudget connections)
             throws IOException {
         BrokerSettings settings = context.settings();
         Endpoint address = settings.kafkaListener().orElse(null);
@@ -36,7 +38,7 @@ record KafkaEndpoint(ListenerExtension.@Nullable Bound listener, Optional<Endpoi
                 layer.memory(),
                 layer.observer(),
                 network.loops(),
-                settings.clientLimits().connections(),
+                connections,
                 context.faults()::isPaused);
         try {
             ListenerExtension.Bound bound = context.resources().add("Kafka listener", extension.bind(dependencies));
@@ -47,10 +49,6 @@ record KafkaEndpoint(ListenerExtension.@Nullable Bound listener, Optional<Endpoi
                             + "; stop the process that uses this address, or choose another one",
                     e);
         }
-    }
-
-    int connections() {
-        return listener == null ? 0 : listener.connections();
     }
 
     @Override

@@ -46,7 +46,7 @@ final class Listeners {
         peerServer = bindPeerServer(node, replication, control, layer, clientServices);
         context.resources().onClose("peer listener", () -> GrpcServers.shutdownNow(peerServer));
         // Closes after the replicas have stopped, so that Kafka clients get the errors of their pending requests.
-        kafka = KafkaEndpoint.open(context, layer, node.security());
+        kafka = KafkaEndpoint.open(context, layer, node.security(), control.connections);
         clientServer = bindClientServer(control, layer, clientServices);
         context.resources().onClose("client listener", () -> drain(replication.host));
     }
@@ -57,10 +57,6 @@ final class Listeners {
 
     Endpoint peerEndpoint() {
         return settings.advertisedPeerListener(peerServer.getPort());
-    }
-
-    int connections() {
-        return connections.count() + kafka.connections();
     }
 
     /** Evicts stalled clients and publishes the broker's readiness. Control thread only. */
@@ -105,8 +101,12 @@ final class Listeners {
         BrokerApi api = layer.api();
         Endpoint endpoint = settings.listener();
         BrokerThreads threads = context.threads();
-        ServerBuilder<?> builder =
-                context.network().clientListener(endpoint, threads.calls(), connections, settings.clientLimits());
+        ServerBuilder<?> builder = context.network()
+                .clientListener(
+                        endpoint,
+                        threads.calls(),
+                        connections,
+                        new BrokerNetwork.ClientLimits(control.connections, settings.maxCallsPerConnection()));
         builder.intercept(CallOrigin.direct());
         if (settings.httpListener().isPresent()) {
             builder.addStreamTracerFactory(new RequestTracers(layer.observer(), context.clock()));

@@ -13,6 +13,7 @@ import dev.balsa.broker.controller.MetadataDependencies;
 import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.group.GroupTopic;
+import dev.balsa.broker.coordinator.group.decide.GroupSettings;
 import dev.balsa.broker.coordinator.group.host.CoordinatorDependencies;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.KnownTopics;
@@ -21,13 +22,20 @@ import dev.balsa.broker.coordinator.transaction.MarkerSender;
 import dev.balsa.broker.coordinator.transaction.StoredTransactions;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionDependencies;
+import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.metadata.BrokerCapacity;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.compaction.LogCleaner;
+import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProducePolicy;
+import dev.balsa.broker.partition.producerstate.ProducerExpiry;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.broker.replication.leadership.Leadership;
@@ -37,13 +45,17 @@ import dev.balsa.broker.replication.reassignment.ReassignmentReporter;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.broker.replication.time.MajorityClock;
+import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.log.LogDirectory;
 import dev.balsa.log.PartitionLog;
+import dev.balsa.log.SpacePriority;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +67,7 @@ final class StateMachines {
     final MetadataBarrier metadataBarrier;
     final StoredProducers producers;
     final Replicas replicas;
+    final ProducerExpiry producerExpiry;
     final LogCleaner cleaner;
     final KnownTopics topics;
     final Coordinators coordinators;
@@ -69,6 +82,8 @@ final class StateMachines {
     private final LeadershipTable leaderships;
     private final ReassignmentReporter reassignments;
     private final ReplicaLifecycle lifecycle;
+    private final PartitionBudgets budgets;
+    private final BrokerCapacity capacity;
 
     /** Replicas start before the connections to other brokers exist. Until then markers fail, and are retried. */
     private volatile MarkerSender markers = deliveries -> Collections.nCopies(
@@ -91,14 +106,26 @@ final class StateMachines {
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
         reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay());
         cleaner = startCleaner();
-        replicas = new Replicas(replication.host, partitionDependencies());
-        topics = new KnownTopics(storage.loaded());
-        coordinators = new Coordinators(replication.host, coordinatorDependencies());
-        transactions = new TransactionCoordinators(replication.host, transactionDependencies());
-        liveness = new BrokerLiveness(
+        long heapBytes = context.dependencies().platform().heapBytes();
+        long diskBytes = context.dependencies()
+                .files()
+                .totalBytes(storage.logs().directories().getFirst().directory());
+        capacity = settings.capacity(heapBytes);
+        budgets = settings.partitionBudgets(heapBytes, diskBytes);
+        replicas = new Replicas(replication.host, partitionDependencies(), budgets);
+        producerExpiry = new ProducerExpiry(
+                replicas::producerStates,
+                budgets.producers(),
+                settings.partition().producerExpiryMs(),
+                context.clusterClock(),
                 context.clock(),
-                settings.sessionTimeout().toNanos(),
-                settings.capacity(context.dependencies().platform().heapBytes()));
+                context.threads()::readStateUnlessStopped);
+        topics = new KnownTopics(storage.loaded());
+        coordinators =
+                new Coordinators(replication.host, coordinatorDependencies(settings.groups(heapBytes, diskBytes)));
+        transactions = new TransactionCoordinators(
+                replication.host, transactionDependencies(settings.transactions(heapBytes, diskBytes)));
+        liveness = new BrokerLiveness(context.clock(), settings.sessionTimeout().toNanos(), capacity);
         lifecycle = context.resources().add("replica lifecycle", new ReplicaLifecycle(lifecycleDependencies()));
 
         // The controller starts last, so that no listener misses a metadata change.
@@ -134,6 +161,29 @@ final class StateMachines {
     BrokerReport.Expiry expiry() {
         MajorityClock clock = context.clusterClock();
         return new BrokerReport.Expiry(clock.status(), metadataBarrier.isBlocked() || clock.isExpiryPaused());
+    }
+
+    /** Measures the limits of the replicated state. Thread-safe. */
+    List<LimitUsage> limits() {
+        MetadataImage image = metadata.image();
+        List<LimitUsage> limits = new ArrayList<>(budgets.producers().limits());
+        limits.add(budgets.aborted().limit());
+        limits.addAll(coordinators.limits(settings.groupTopicPartitions()));
+        limits.addAll(transactions.limits(settings.transactionTopicPartitions()));
+        // The metadata log is no partition replica.
+        long hosted = storage.logs().directories().stream()
+                        .mapToLong(LogDirectory::groupCount)
+                        .sum()
+                - 1;
+        limits.add(new LimitUsage(Limit.REPLICAS, hosted, capacity.maxReplicas(), 0));
+        limits.add(new LimitUsage(
+                Limit.PARTITIONS,
+                image.partitions().size(),
+                Math.min(capacity.maxPartitions(), BrokerSettings.MAX_PARTITIONS),
+                0));
+        limits.add(
+                new LimitUsage(Limit.USERS_AND_ACLS, image.security().entries().size(), SecurityImage.MAX_ENTRIES, 0));
+        return limits;
     }
 
     void sendMarkersWith(MarkerSender sender) {
@@ -174,11 +224,11 @@ final class StateMachines {
                                 context.fatal()));
     }
 
-    private CoordinatorDependencies coordinatorDependencies() {
+    private CoordinatorDependencies coordinatorDependencies(GroupSettings limits) {
         return new CoordinatorDependencies(
-                settings.groups(context.dependencies().platform().heapBytes()),
+                limits,
                 topics,
-                group -> new StoredGroups(storage.state(), storage.snapshots(), group),
+                group -> new StoredGroups(storage.state(), storage.snapshots(), group, limits.cacheBytes()),
                 context.threads().state(),
                 context.stampClock(),
                 context.clock(),
@@ -188,12 +238,12 @@ final class StateMachines {
                 context.fatal());
     }
 
-    private TransactionDependencies transactionDependencies() {
+    private TransactionDependencies transactionDependencies(TransactionSettings limits) {
         return new TransactionDependencies(
-                settings.transactions(context.dependencies().platform().heapBytes()),
+                limits,
                 producerId -> CheckedProducerIds.predatesRecovery(producerId, metadata.image()),
                 deliveries -> markers.send(deliveries),
-                group -> new StoredTransactions(storage.state(), storage.snapshots(), group),
+                group -> new StoredTransactions(storage.state(), storage.snapshots(), group, limits.cacheBytes()),
                 context.threads().state(),
                 context.stampClock(),
                 context.clock(),
@@ -232,12 +282,14 @@ final class StateMachines {
                 retention,
                 context.threads().state(),
                 context.fatal());
+        PartitionLog log = (PartitionLog) storage.metadataLog();
+        log.setSpacePriority(SpacePriority.ESSENTIAL);
         MetadataGroup[] started = new MetadataGroup[1];
         host.start(
-                storage.metadataLog(),
+                log,
                 settings.metadataRaft(storage.controllerIndex()),
                 new RecordEntryFactory(context.stampClock()),
-                storage.images().attach((PartitionLog) storage.metadataLog()),
+                storage.images().attach(log),
                 group -> {
                     started[0] = new MetadataGroup(group, dependencies);
                     return started[0].listener();

@@ -23,9 +23,9 @@ class GossipScheduleTest {
     private static void assertMessagesPerInterval(int expected, int peers) {
         int[] messages = new int[INTERVALS];
         for (int peer = 1; peer <= peers; peer++) {
-            for (long nowMs = RollbackDetector.nextGossipMs(0, peer, peers);
+            for (long nowMs = ProbeSchedule.nextGossipMs(0, peer, peers);
                     nowMs <= (long) INTERVALS * INTERVAL_MS;
-                    nowMs = RollbackDetector.nextGossipMs(nowMs, peer, peers)) {
+                    nowMs = ProbeSchedule.nextGossipMs(nowMs, peer, peers)) {
                 messages[(int) (nowMs / INTERVAL_MS) - 1]++;
             }
         }

@@ -29,7 +29,7 @@ class QueueingTest {
             .with(PartitionSettings::maxQueuedBytes, 8 * KIB)
             .with(PartitionSettings::maxUncommittedBytes, 4 * KIB)
             .with(PartitionSettings::maxProposalBytes, 2 * KIB)
-            .with(PartitionSettings::maxProducers, 10)
+            .with(PartitionSettings::maxOpenTransactions, 10)
             .with(PartitionSettings::producerExpiryMs, 1_000_000)
             .with(PartitionSettings::maxFetchWaiters, 5)
             .with(PartitionSettings::saveEveryEntries, 100)
@@ -109,7 +109,7 @@ class QueueingTest {
 
     @Test
     void oversizedBatchErrorNamesTheLimitAndItsOption() {
-        ReplicaFixture limited = new ReplicaFixture(SMALL.withMaxBatchBytes(500));
+        ReplicaFixture limited = new ReplicaFixture(SMALL.with(500, SMALL.producerExpiryMs()));
         limited.group.leadReady(1);
         Failure failure = limited.produce(Batches.large(KIB), Acks.QUORUM).failure();
         assertEquals(ErrorReason.RECORD_TOO_LARGE, failure.reason());

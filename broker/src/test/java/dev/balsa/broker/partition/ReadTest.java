@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 class ReadTest {
     private static final PartitionSettings TWO_WAITERS = Copy.of(PartitionSettings.DEFAULT)
             .with(PartitionSettings::maxQueuedBytes, 8 << 20)
-            .with(PartitionSettings::maxProducers, 10)
+            .with(PartitionSettings::maxOpenTransactions, 10)
             .with(PartitionSettings::producerExpiryMs, 1_000_000)
             .with(PartitionSettings::maxFetchWaiters, 2)
             .with(PartitionSettings::saveEveryEntries, 100)
@@ -317,7 +317,7 @@ class ReadTest {
                 full.group.log(),
                 full.replica.partition(),
                 leadership,
-                new CommittedProducers(1, 1, ProducerStateStore.Saved.NONE),
+                new CommittedProducers(1, ProducerStateStore.Saved.NONE, _ -> null),
                 PartitionSettings.DEFAULT,
                 full.clock,
                 rejecting);

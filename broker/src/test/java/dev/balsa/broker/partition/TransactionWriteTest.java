@@ -99,13 +99,13 @@ class TransactionWriteTest {
 
     @Test
     void forgottenMarkerAlsoKeepsTheTransactionClosed() {
-        fixture = leader(new ReplicaFixture(withMaxProducers(2)));
         fixture.coordinator.responds = false;
         Produced late = write(0, 0);
         for (long producerId = PRODUCER; producerId < PRODUCER + 3; producerId++) {
             var _ = fixture.mark(producerId, 0, false);
         }
         fixture.group.commitAll();
+        fixture.expireProducers();
         acceptLast();
         assertEquals(ErrorReason.THROTTLED, late.failure().reason());
     }
@@ -237,7 +237,6 @@ class TransactionWriteTest {
 
     @Test
     void producerWithAnOpenTransactionIsNeverEvicted() {
-        fixture = leader(new ReplicaFixture(withMaxProducers(2)));
         write(0, 0);
         fixture.clock.advanceMs(2 * PartitionSettings.DEFAULT.producerExpiryMs());
         for (long other = 100; other < 110; other++) {
@@ -245,13 +244,14 @@ class TransactionWriteTest {
             var _ = fixture.mark(other, 0, true);
         }
         fixture.group.commitAll();
+        fixture.expireProducers();
         assertTrue(write(0, 0).appended().duplicate());
         assertEquals(1, open().size());
     }
 
     @Test
     void openTransactionsAreLimited() {
-        fixture = leader(new ReplicaFixture(withMaxProducers(1)));
+        fixture = leader(new ReplicaFixture(withMaxOpen(1)));
         write(0, 0);
         Produced other = fixture.produce(Batches.transactional(PRODUCER + 1, 0, 0), Acks.QUORUM);
         assertEquals(ErrorReason.THROTTLED, other.failure().reason());
@@ -283,7 +283,7 @@ class TransactionWriteTest {
             fixture.group.commitAll();
         }
         assertTrue(epoch > 500 && epoch < 1_000, "2 KiB held " + epoch);
-        assertTrue(write(epoch, 0).failure().message().contains("delete its old records"));
+        assertTrue(write(epoch, 0).failure().message().contains("delete old records"));
         return epoch;
     }
 
@@ -322,14 +322,14 @@ class TransactionWriteTest {
         return open.get();
     }
 
-    private static PartitionSettings withMaxProducers(int maxProducers) {
+    private static PartitionSettings withMaxOpen(int maxOpen) {
         PartitionSettings base = PartitionSettings.DEFAULT;
         return Copy.of(PartitionSettings.DEFAULT)
                 .with(PartitionSettings::maxBatchBytes, base.maxBatchBytes())
                 .with(PartitionSettings::maxQueuedBytes, base.maxQueuedBytes())
                 .with(PartitionSettings::maxUncommittedBytes, base.maxUncommittedBytes())
                 .with(PartitionSettings::maxProposalBytes, base.maxProposalBytes())
-                .with(PartitionSettings::maxProducers, maxProducers)
+                .with(PartitionSettings::maxOpenTransactions, maxOpen)
                 .with(PartitionSettings::producerExpiryMs, base.producerExpiryMs())
                 .with(PartitionSettings::maxFetchWaiters, base.maxFetchWaiters())
                 .with(PartitionSettings::saveEveryEntries, base.saveEveryEntries())

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** The real file system, with injectable disk-full errors, fsync failures and fsync stalls. */
 final class ScriptedDisk extends ForwardingFileIo {
     private volatile boolean full;
+    private volatile long freeBytes = Long.MAX_VALUE;
     private volatile @Nullable Path failingSyncs;
     private volatile @Nullable CountDownLatch hanging;
 
@@ -23,6 +24,11 @@ final class ScriptedDisk extends ForwardingFileIo {
     /** Sets whether writes that grow a file fail. */
     void full(boolean now) {
         full = now;
+    }
+
+    /** Limits the free space that the disk reports. Writes still succeed. */
+    void reportFree(long bytes) {
+        freeBytes = bytes;
     }
 
     /** Makes every fsync under this directory fail. */
@@ -85,6 +91,6 @@ final class ScriptedDisk extends ForwardingFileIo {
 
     @Override
     public long usableBytes(Path directory) throws IOException {
-        return full ? 0 : super.usableBytes(directory);
+        return full ? 0 : Math.min(freeBytes, super.usableBytes(directory));
     }
 }

@@ -3,6 +3,7 @@ package dev.balsa.broker.testing;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.SpacePriority;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
 import java.util.List;
@@ -71,6 +72,9 @@ public abstract class FakeLogMaintenance implements PartitionLog {
     public void setServesReaders(boolean now) {
         servesReaders = now;
     }
+
+    @Override
+    public void setSpacePriority(SpacePriority priority) {}
 
     @Override
     public long deletedOffset() {

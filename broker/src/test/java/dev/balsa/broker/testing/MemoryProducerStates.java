@@ -1,31 +1,25 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.partition.producerstate.AbortedChunk;
-import dev.balsa.broker.partition.producerstate.ProducerState;
+import dev.balsa.broker.partition.producerstate.ProducerRow;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
-import dev.balsa.broker.partition.producerstate.TransactionState;
+import dev.balsa.broker.partition.producerstate.StoredProducers;
+import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.runtime.SnapshotReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Producer state kept as bytes, so that what is loaded has been encoded and decoded. */
+/** The real producer store on memory. Its writes run inline, and the callbacks of saves can be delayed. */
 public final class MemoryProducerStates implements ProducerStateStore {
-    private static final class Stored {
-        private final TreeMap<Long, byte[]> producers = new TreeMap<>();
-        private final TreeMap<Long, byte[]> transactions = new TreeMap<>();
-        private final TreeMap<Long, byte[]> aborted = new TreeMap<>();
-        private long appliedIndex;
-    }
-
-    private final Map<RaftGroupId, Stored> groups = new HashMap<>();
-    private final Map<RaftGroupId, Long> durable = new HashMap<>();
-    private final Map<RaftGroupId, SnapshotChunk> staged = new HashMap<>();
+    private final StoredProducers store =
+            new StoredProducers(new MemoryStateStore(), TestState.snapshots(), Runnable::run, problem -> {
+                throw new AssertionError(problem);
+            });
     private final List<Runnable> held = new ArrayList<>();
     private boolean holding;
     private int saves;
@@ -46,77 +40,72 @@ public final class MemoryProducerStates implements ProducerStateStore {
 
     @Override
     public Saved load(RaftGroupId group) {
-        Stored stored = groups.get(group);
-        return stored == null
-                ? Saved.NONE
-                : new Saved(
-                        stored.appliedIndex,
-                        stored.producers.values().stream()
-                                .map(ProducerState::decode)
-                                .toList(),
-                        stored.transactions.values().stream()
-                                .map(TransactionState::decode)
-                                .toList(),
-                        stored.aborted.values().stream()
-                                .map(AbortedChunk::decode)
-                                .toList());
+        try {
+            return store.load(group);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public @Nullable ProducerRow find(RaftGroupId group, long key) {
+        return store.find(group, key);
+    }
+
+    @Override
+    public List<ProducerRow> rows(RaftGroupId group, @Nullable ProducerRow last) throws IOException {
+        return store.rows(group, last);
+    }
+
+    @Override
+    public SnapshotReader openSnapshot(RaftGroupId group, Saved resident) throws IOException {
+        return store.openSnapshot(group, resident);
     }
 
     @Override
     public void save(RaftGroupId group, Change change, Runnable whenSaved) {
         saves++;
-        Stored stored = groups.computeIfAbsent(group, ignored -> new Stored());
-        stored.appliedIndex = change.appliedIndex();
-        change.producers().removed().forEach(stored.producers::remove);
-        change.producers().written().forEach(state -> stored.producers.put(state.producerId(), state.encode()));
-        change.transactions().removed().forEach(stored.transactions::remove);
-        change.transactions().written().forEach(state -> stored.transactions.put(state.producerId(), state.encode()));
-        change.aborted().removed().forEach(stored.aborted::remove);
-        change.aborted().written().forEach(chunk -> stored.aborted.put(chunk.key(), chunk.encode()));
-        if (holding) {
-            held.add(whenSaved);
-        } else {
-            whenSaved.run();
-        }
+        store.save(group, change, holding ? () -> held.add(whenSaved) : whenSaved);
     }
 
     @Override
     public long durableIndex(RaftGroupId group) {
-        return durable.getOrDefault(group, 0L);
+        return store.durableIndex(group);
     }
 
     @Override
     public void flushSoon(RaftGroupId group) {
-        groups.forEach((id, stored) -> durable.put(id, stored.appliedIndex));
+        store.flushSoon(group);
+        store.writeRequestedSnapshots();
     }
 
     @Override
-    public void stage(RaftGroupId group, SnapshotChunk chunk) {
-        staged.put(group, chunk);
+    public void stage(RaftGroupId group, SnapshotChunk chunk) throws IOException {
+        store.stage(group, chunk);
     }
 
     @Override
-    public byte @Nullable [] staged(RaftGroupId group, EntryId snapshotId) {
-        SnapshotChunk chunk = staged.get(group);
-        return chunk != null && chunk.metadata().id().equals(snapshotId) ? chunk.bytes() : null;
+    public @Nullable Saved staged(RaftGroupId group, EntryId snapshotId) throws IOException {
+        return store.staged(group, snapshotId);
     }
 
     @Override
-    public void replace(RaftGroupId group, Saved state) {
-        staged.remove(group);
-        groups.remove(group);
-        save(group, state.asChange(), () -> {});
-        flushSoon(group);
+    public Saved install(RaftGroupId group, EntryId snapshotId) throws IOException {
+        return store.install(group, snapshotId);
     }
 
     @Override
-    public void replaceLater(RaftGroupId group, Saved state, Runnable whenDurable) {
-        replace(group, state);
-        whenDurable.run();
+    public void replace(RaftGroupId group, Saved state) throws IOException {
+        store.replace(group, state);
     }
 
     @Override
-    public void delete(RaftGroupId group) {
-        groups.remove(group);
+    public void replaceLater(RaftGroupId group, Saved state, List<Long> removedKeys, Runnable whenDurable) {
+        store.replaceLater(group, state, removedKeys, whenDurable);
+    }
+
+    @Override
+    public void delete(RaftGroupId group) throws IOException {
+        store.delete(group);
     }
 }

@@ -13,10 +13,14 @@ import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.produce.AbortedMemory;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.Registration;
+import dev.balsa.broker.partition.produce.UncommittedBytes;
 import dev.balsa.broker.partition.produce.WritePipeline;
+import dev.balsa.broker.partition.producerstate.ProducerExpiry;
+import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -24,6 +28,7 @@ import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
+import dev.balsa.testing.Copy;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -45,6 +50,7 @@ public final class ReplicaFixture {
     public final MemoryProducerStates states;
     public final ArrayDeque<Runnable> coldReads = new ArrayDeque<>();
     public final List<String> leaderships = new ArrayList<>();
+    public final PartitionBudgets budgets;
     public final Replicas replicas;
     public final FakeGroup group;
     public final PartitionReplica replica;
@@ -64,27 +70,35 @@ public final class ReplicaFixture {
                 PartitionSettings.DEFAULT,
                 new MemoryProducerStates(),
                 List.of(),
-                maxUncommittedBytes,
-                AbortedMemory.LIMIT_BYTES);
+                Copy.of(budgets())
+                        .with(PartitionBudgets::uncommitted, new UncommittedBytes(maxUncommittedBytes))
+                        .build());
     }
 
     /** A replica with a broker-wide limit on the heap for aborted transactions. */
     public static ReplicaFixture withAbortedMemory(long limitBytes) {
         return new ReplicaFixture(
-                PartitionSettings.DEFAULT, new MemoryProducerStates(), List.of(), Long.MAX_VALUE, limitBytes);
+                PartitionSettings.DEFAULT,
+                new MemoryProducerStates(),
+                List.of(),
+                Copy.of(budgets())
+                        .with(PartitionBudgets::aborted, new AbortedMemory(limitBytes))
+                        .build());
+    }
+
+    public static PartitionBudgets budgets() {
+        return PartitionBudgets.of(
+                /* heapBytes= */ 1 << 30, /* producerCacheBytes= */ 1 << 26, /* maxProducerRows= */ Long.MAX_VALUE);
     }
 
     /** A replica that restarts with existing producer state and segments. */
     public ReplicaFixture(PartitionSettings settings, MemoryProducerStates states, List<Entry> stored) {
-        this(settings, states, stored, Long.MAX_VALUE, AbortedMemory.LIMIT_BYTES);
+        this(settings, states, stored, budgets());
     }
 
-    private ReplicaFixture(
-            PartitionSettings settings,
-            MemoryProducerStates states,
-            List<Entry> stored,
-            long maxUncommittedBytes,
-            long maxAbortedBytes) {
+    public ReplicaFixture(
+            PartitionSettings settings, MemoryProducerStates states, List<Entry> stored, PartitionBudgets budgets) {
+        this.budgets = budgets;
         this.states = states;
         PartitionDependencies dependencies = new PartitionDependencies(
                 clock,
@@ -95,7 +109,7 @@ public final class ReplicaFixture {
                 group -> policy,
                 retention.dependencies(clock),
                 TestRetention.idleCleaner());
-        replicas = new Replicas(host, dependencies, maxUncommittedBytes, maxAbortedBytes);
+        replicas = new Replicas(host, dependencies, budgets);
         FakeLog log = new FakeLog(descriptor(new RaftGroupId(1), "orders", 0));
         log.store(stored);
         try {
@@ -161,6 +175,21 @@ public final class ReplicaFixture {
         replica.read(new ReadRequest(offset, maxBytes, true, 0, Isolation.READ_UNCOMMITTED, result));
         group.run();
         return result;
+    }
+
+    /** Runs one expiry pass at a time when everything written so far has expired. */
+    public void expireProducers() {
+        ManualClock timer = new ManualClock();
+        ProducerExpiry expiry = new ProducerExpiry(
+                replicas::producerStates,
+                budgets.producers(),
+                /* expiryMs= */ 1,
+                () -> ClusterTime.of(Long.MAX_VALUE / 2),
+                timer,
+                Runnable::run);
+        timer.advanceMs(1);
+        expiry.poll();
+        group.run();
     }
 
     public void runColdReads() {

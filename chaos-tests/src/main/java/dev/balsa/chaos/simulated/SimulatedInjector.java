@@ -32,6 +32,7 @@ final class SimulatedInjector {
             FaultKind.RESET,
             FaultKind.POWER_CUT,
             FaultKind.SLOW_SYNC,
+            FaultKind.DISK_FULL,
             FaultKind.CLOCK_JUMP,
             FaultKind.CRASH_CLIENT));
 
@@ -215,6 +216,11 @@ final class SimulatedInjector {
                                 fault.get(Parameter.DELAY_MS), fault.get(Parameter.JITTER_MS), 0, 0));
             case REORDER -> degrade(brokers, new SimulatedLink.Degradation(0, 0, 0, fault.get(Parameter.PERCENT)));
             case RESET -> forEach(brokers, network::reset, _ -> {});
+            case DISK_FULL ->
+                forEach(
+                        brokers,
+                        broker -> machine(broker).fillDisk(),
+                        broker -> machine(broker).freeDisk());
             case SLOW_SYNC ->
                 forEach(
                         brokers,

@@ -277,6 +277,8 @@ final class SimulatedMachine {
                         "2",
                         "group.min.session.timeout.ms",
                         "1000"))
+                // With odd seeds, every saved producer, transactional id and empty group leaves the heap.
+                .overrides(Map.of("state.cache.bytes", world.seed() % 2 == 0 ? "0" : "1"))
                 .overrides(extraOptions)
                 .read());
     }
@@ -534,6 +536,15 @@ final class SimulatedMachine {
     /** Sets the extra latency of each fsync. */
     void slowSyncs(int ms) {
         syncDelayMs = ms;
+    }
+
+    /** Fills the disk to a random level at which the broker rejects records. The next restart finds space again. */
+    void fillDisk() {
+        disk.leaveFree(random.between(0, SimulatedPlatform.RESERVE_BYTES / 2 - 1));
+    }
+
+    void freeDisk() {
+        disk.limitBytes(Long.MAX_VALUE);
     }
 
     /** Makes fsync a no-op. This is a negative control: durability guarantees no longer hold. */

@@ -32,6 +32,7 @@ final class SimulatedPlatform implements BrokerPlatform {
     private static final int JOURNAL_FILE_BYTES = 2 << 20;
 
     private static final int JOURNAL_FILES = 3;
+    static final int RESERVE_BYTES = 256 << 10;
     private static final SegmentSettings SEGMENTS = new SegmentSettings(256 << 10, 4 << 10);
 
     /** Opens the state store of a directory. */
@@ -96,7 +97,12 @@ final class SimulatedPlatform implements BrokerPlatform {
     @Override
     public LogDirectories logs(FileIo files, List<Path> directories, LogStoreSettings settings) throws IOException {
         LogStoreSettings small = new LogStoreSettings(
-                JOURNAL_FILE_BYTES, JOURNAL_FILES, SEGMENTS, settings.queueBytes(), settings.memoryBytes(), 0);
+                JOURNAL_FILE_BYTES,
+                JOURNAL_FILES,
+                SEGMENTS,
+                settings.queueBytes(),
+                settings.memoryBytes(),
+                RESERVE_BYTES);
         LogDirectories opened = LogDirectories.stepped(files, directories, small, world::nowNanos);
         logs = opened;
         return opened;

@@ -28,9 +28,11 @@ public final class SimulatedScale {
     private static final int STARTS_AT_ONCE = 5;
 
     private static final long STEP_MS = 50;
-    private static final long SETTLE_MS = 4_000;
+
+    /** Covers one round of complete lineage exchanges among 100 brokers. */
+    private static final long SETTLE_MS = 30_000;
     /** The longest period of any exchange between brokers. */
-    private static final long WINDOW_MS = 2_000;
+    private static final long WINDOW_MS = 4_000;
 
     private static final long TIMEOUT_MS = 60_000;
 

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
             StatusCommand.class,
             HealthCommand.class,
             DisksCommand.class,
+            LimitsCommand.class,
             RebalanceCommand.class,
             FeaturesCommand.class,
             RecoverCommand.class

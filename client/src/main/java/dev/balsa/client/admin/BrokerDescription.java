@@ -1,5 +1,7 @@
 package dev.balsa.client.admin;
 
+import java.util.List;
+
 /**
  * A registered broker as seen by a health check.
  *
@@ -14,6 +16,7 @@ package dev.balsa.client.admin;
  * @param repairedRanges ranges repaired from peers since startup
  * @param rack its {@code broker.rack}; empty if unset
  * @param state ACTIVE, DRAINED or DECOMMISSIONING
+ * @param limits empty if it did not respond
  */
 public record BrokerDescription(
         int id,
@@ -29,4 +32,18 @@ public record BrokerDescription(
         int corruptRanges,
         long repairedRanges,
         String rack,
-        String state) {}
+        String state,
+        List<Limit> limits) {
+    /**
+     * A resource that grows with clients or with time; see {@code balsa.v1.BrokerLimit}.
+     *
+     * @param unit BYTES or COUNT
+     * @param rejections requests that the limit has rejected since the broker started
+     * @param level OK, WARNING or EXHAUSTED
+     */
+    public record Limit(String name, String unit, long used, long max, long rejections, String level, String remedy) {}
+
+    public BrokerDescription {
+        limits = List.copyOf(limits);
+    }
+}

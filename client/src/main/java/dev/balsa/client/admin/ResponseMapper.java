@@ -74,7 +74,17 @@ final class ResponseMapper {
                         broker.getCorruptRanges(),
                         broker.getRepairedRanges(),
                         broker.getRack(),
-                        broker.getState()))
+                        broker.getState(),
+                        broker.getLimitsList().stream()
+                                .map(limit -> new BrokerDescription.Limit(
+                                        limit.getName(),
+                                        limit.getUnit(),
+                                        limit.getUsed(),
+                                        limit.getMax(),
+                                        limit.getRejections(),
+                                        limit.getLevel(),
+                                        limit.getRemedy()))
+                                .toList()))
                 .toList();
         return new ClusterDescription(
                 response.getClusterId(),

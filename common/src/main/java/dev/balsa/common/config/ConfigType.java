@@ -33,6 +33,11 @@ public record ConfigType<T>(String range, Function<Object, T> parser) {
                 (int) checkRange(parseBytes(text), min, max));
     }
 
+    /** Like {@link #bytes}, from 0 and without an upper limit. */
+    public static ConfigType<Long> largeBytes() {
+        return ofText("bytes, also as KiB, MiB or GiB", ConfigType::parseBytes);
+    }
+
     public static ConfigType<String> text(int maxLength) {
         return ofText("up to " + maxLength + " characters", text -> {
             if (text.length() > maxLength || text.chars().anyMatch(Character::isISOControl)) {

@@ -93,7 +93,8 @@ public enum ErrorReason {
     TLS_HANDSHAKE_FAILED(Code.UNAUTHENTICATED, Retry.NO, Write.NOT_WRITTEN),
     AUTHENTICATION_UNAVAILABLE(Code.UNAVAILABLE, Retry.YES, Write.NOT_WRITTEN),
 
-    POLICY_VIOLATION(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN);
+    POLICY_VIOLATION(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN),
+    LIMIT_EXCEEDED(Code.RESOURCE_EXHAUSTED, Retry.NO, Write.NOT_WRITTEN);
 
     private static final Map<String, ErrorReason> BY_NAME =
             Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(ErrorReason::name, Function.identity()));

@@ -1,6 +1,7 @@
 package dev.balsa.kafka.network;
 
 import dev.balsa.broker.api.admin.MetadataApi;
+import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -11,6 +12,8 @@ import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import java.io.IOException;
@@ -58,6 +61,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
                 .childOption(ChannelOption.AUTO_READ, false)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .handler(new Admission())
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
@@ -77,6 +81,21 @@ public final class KafkaServer implements ListenerExtension.Bound {
                                 this::checkTimeouts, CHECK_INTERVAL_SECONDS, CHECK_INTERVAL_SECONDS, TimeUnit.SECONDS));
     }
 
+    /** Closes a connection over the limit before the next one is accepted, so that a burst takes no descriptors. */
+    private final class Admission extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object accepted) {
+            Channel channel = (Channel) accepted;
+            ConnectionBudget budget = dependencies.connections();
+            if (budget.tryAcquire(ConnectionBudget.Protocol.KAFKA)) {
+                var _ = channel.closeFuture().addListener(_ -> budget.release(ConnectionBudget.Protocol.KAFKA));
+                context.fireChannelRead(channel);
+            } else {
+                channel.unsafe().closeForcibly();
+            }
+        }
+    }
+
     private void load() {
         if (loading.compareAndSet(false, true)) {
             var _ = apis.completeAsync(
@@ -91,7 +110,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private void accept(Channel channel) {
         channels.add(channel);
         var _ = channel.closeFuture().addListener(_ -> channels.remove(channel));
-        if (closed || channels.size() > dependencies.maxConnections() || !isAdvertised()) {
+        if (closed || !isAdvertised()) {
             var _ = channel.close();
             return;
         }
@@ -140,11 +159,6 @@ public final class KafkaServer implements ListenerExtension.Bound {
     @Override
     public int port() {
         return ((InetSocketAddress) server.localAddress()).getPort();
-    }
-
-    @Override
-    public int connections() {
-        return channels.size();
     }
 
     @Override

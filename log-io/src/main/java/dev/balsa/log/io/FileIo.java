@@ -56,6 +56,9 @@ public interface FileIo {
     /** Bytes that this user can still write to the file system of an existing directory. */
     long usableBytes(Path directory) throws IOException;
 
+    /** The size of the file system of an existing directory. */
+    long totalBytes(Path directory) throws IOException;
+
     /**
      * Locks a file exclusively, creating it if needed. The lock is released when the handle is closed or the process
      * dies.

@@ -71,6 +71,11 @@ public abstract class ForwardingFileIo implements FileIo {
     }
 
     @Override
+    public long totalBytes(Path directory) throws IOException {
+        return disk.totalBytes(directory);
+    }
+
+    @Override
     public @Nullable Closeable tryLock(Path path) throws IOException {
         return disk.tryLock(path);
     }

@@ -6,7 +6,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
-import java.nio.file.FileSystemException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -14,9 +14,11 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +28,12 @@ public final class NioFileIo implements FileIo {
     private static final Path LIMITS = Path.of("/proc/self/limits");
     private static final String OPEN_FILES = "Max open files";
 
+    private static final Duration DESCRIPTOR_TIMEOUT = Duration.ofSeconds(30);
+
     private final Set<Path> locked = ConcurrentHashMap.newKeySet();
+    /** Finding a file system reads the mount table, which needs a descriptor. Measuring it does not. */
+    private final Map<Path, FileStore> fileSystems = new ConcurrentHashMap<>();
+
     private final PageCache cache;
     private final @Nullable OpenOption directIo;
 
@@ -56,8 +63,10 @@ public final class NioFileIo implements FileIo {
             if (directIo != null && BLOCK_BYTES % Files.getFileStore(path).getBlockSize() == 0) {
                 return openChannel(path, StandardOpenOption.WRITE, directIo);
             }
-        } catch (FileSystemException | UnsupportedOperationException unsupported) {
-            // Some file systems lack direct I/O or report no block size. Any other error recurs below.
+        } catch (IOException | UnsupportedOperationException unsupported) {
+            // Some file systems lack direct I/O or report no block size, and the mount table may be unreadable. Any
+            // other
+            // error recurs below.
         }
         return open(path);
     }
@@ -78,7 +87,11 @@ public final class NioFileIo implements FileIo {
     }
 
     private FileHandle openChannel(Path path, OpenOption... options) throws IOException {
-        return new NioFileHandle(FileChannel.open(path, options), path, cache);
+        return new NioFileHandle(openWaiting(path, options), path, cache);
+    }
+
+    private static FileChannel openWaiting(Path path, OpenOption... options) throws IOException {
+        return DescriptorShortage.await(DESCRIPTOR_TIMEOUT, () -> FileChannel.open(path, options));
     }
 
     @Override
@@ -87,9 +100,11 @@ public final class NioFileIo implements FileIo {
     }
 
     @Override
+    @SuppressWarnings("StreamResourceLeak") // The stream that the lambda returns is closed here.
     public List<String> list(Path directory) throws IOException {
         List<String> names = new ArrayList<>();
-        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+        try (DirectoryStream<Path> entries =
+                DescriptorShortage.await(DESCRIPTOR_TIMEOUT, () -> Files.newDirectoryStream(directory))) {
             for (Path entry : entries) {
                 names.add(entry.getFileName().toString());
             }
@@ -118,7 +133,7 @@ public final class NioFileIo implements FileIo {
     @Override
     public void syncDirectory(Path directory) throws IOException {
         // Java opens directories only for reading, which is enough for fsync on Linux.
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+        try (FileChannel channel = openWaiting(directory, StandardOpenOption.READ)) {
             force(directory, channel);
         }
     }
@@ -147,7 +162,21 @@ public final class NioFileIo implements FileIo {
 
     @Override
     public long usableBytes(Path directory) throws IOException {
-        return Files.getFileStore(directory).getUsableSpace();
+        return fileSystem(directory).getUsableSpace();
+    }
+
+    @Override
+    public long totalBytes(Path directory) throws IOException {
+        return fileSystem(directory).getTotalSpace();
+    }
+
+    private FileStore fileSystem(Path directory) throws IOException {
+        FileStore known = fileSystems.get(directory);
+        if (known == null) {
+            known = Files.getFileStore(directory);
+            fileSystems.put(directory, known);
+        }
+        return known;
     }
 
     @Override

@@ -81,6 +81,11 @@ public final class ReadOnlyFileIo implements FileIo {
     }
 
     @Override
+    public long totalBytes(Path directory) throws IOException {
+        return delegate.totalBytes(directory);
+    }
+
+    @Override
     public FileHandle create(Path path) {
         throw readOnlyError();
     }

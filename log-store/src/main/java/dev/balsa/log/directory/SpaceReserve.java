@@ -6,19 +6,24 @@ import dev.balsa.log.io.FileIo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the store read-only before the disk is full, and reserves space for writes already accepted. The reserve is a
  * zero-filled file, deleted on a disk-full error and recreated when space is plentiful. Reported free space ignores
- * quotas, so after such an error only a successful write proves that space is back. Background thread only, except for
- * {@link #isReadOnly}.
+ * quotas, so after such an error only a successful write proves that space is back. Background thread only, unless
+ * noted.
  */
 public final class SpaceReserve {
     static final String NAME = "balsa.reserve";
 
     private static final long CHECK_INTERVAL_NANOS = 250_000_000L;
     private static final long PROBE_RETRY_NANOS = 2_000_000_000L;
+    /** Near the threshold, busy writers could otherwise take the remaining space between two checks. */
+    private static final long NEAR_CHECK_INTERVAL_NANOS = 5_000_000L;
+
+    private static final int NEAR_FACTOR = 32;
     private static final int STEP_BYTES = 4 << 20;
     /** Larger steps while read-only, since no other writes compete for the disk. */
     private static final int READ_ONLY_STEP_BYTES = 8 << 20;
@@ -27,6 +32,7 @@ public final class SpaceReserve {
     private final Path directory;
     private final Path path;
     private final long reserveBytes;
+    private final LongSupplier pendingBytes;
 
     private @Nullable FileHandle growing;
     private long writtenBytes;
@@ -36,10 +42,16 @@ public final class SpaceReserve {
     private long nextCheckNanos;
     private long nextProbeNanos;
     private volatile boolean readOnly;
+    private long measuredNanos;
+    private volatile long usableBytes = Long.MAX_VALUE;
 
-    /** @param reserveBytes size of the file, and also the free-space threshold for read-only mode; 0 disables both */
-    public SpaceReserve(FileIo io, Path directory, long reserveBytes) {
+    /**
+     * @param reserveBytes size of the file, and also the free-space threshold for read-only mode; 0 disables both
+     * @param pendingBytes accepted entries that have yet to be written to segments
+     */
+    public SpaceReserve(FileIo io, Path directory, long reserveBytes, LongSupplier pendingBytes) {
         this.io = io;
+        this.pendingBytes = pendingBytes;
         this.directory = directory;
         this.path = directory.resolve(NAME);
         this.reserveBytes = reserveBytes;
@@ -60,6 +72,17 @@ public final class SpaceReserve {
         return readOnly;
     }
 
+    /** What can be written before read-only mode begins; {@link Long#MAX_VALUE} if unknown. Thread-safe. */
+    public long availableBytes() {
+        long usable = usableBytes;
+        return readOnly ? 0 : usable == Long.MAX_VALUE ? usable : Math.max(0, usable - reserveBytes);
+    }
+
+    /** Whether more is free than a restart and the state database need. Thread-safe. */
+    public boolean hasSpaceForPriorityWrites() {
+        return usableBytes >= reserveBytes / 2;
+    }
+
     /** Enters read-only mode and deletes the reserve, so that accepted writes can complete. */
     public void onDiskFull(long nowNanos) throws IOException {
         readOnly = true;
@@ -77,35 +100,51 @@ public final class SpaceReserve {
         }
         long wait = nextCheckNanos - nowNanos;
         if (hasChecked && wait > 0 && wait <= CHECK_INTERVAL_NANOS) {
+            if (!readOnly
+                    && usableBytes / NEAR_FACTOR < reserveBytes
+                    && nowNanos - measuredNanos >= NEAR_CHECK_INTERVAL_NANOS) {
+                readOnly = measure(nowNanos) < reserveBytes;
+            }
             return wait;
         }
         if (!hasChecked) {
             hasChecked = true;
             isAllocated = sizeOnDisk() >= reserveBytes;
         }
-        check(io.usableBytes(directory), nowNanos);
+        check(measure(nowNanos), nowNanos);
         nextCheckNanos = nowNanos + CHECK_INTERVAL_NANOS;
         return CHECK_INTERVAL_NANOS;
     }
 
-    private void check(long usableBytes, long nowNanos) throws IOException {
-        if (usableBytes < reserveBytes) {
+    /** Returns the space that is free once the accepted entries are in segments. */
+    private long measure(long nowNanos) throws IOException {
+        measuredNanos = nowNanos;
+        usableBytes = io.usableBytes(directory);
+        return usableBytes - pendingBytes.getAsLong();
+    }
+
+    private void check(long freeBytes, long nowNanos) throws IOException {
+        if (freeBytes < reserveBytes) {
             readOnly = true;
             stopGrowing();
-        } else if (!isAllocated && (growing != null || canAllocate(usableBytes, nowNanos))) {
+            if (isAllocated && !hasSpaceForPriorityWrites()) {
+                isAllocated = false;
+                io.delete(path);
+            }
+        } else if (!isAllocated && (growing != null || canAllocate(freeBytes, nowNanos))) {
             // One step per check, to leave disk bandwidth to a starting broker.
             grow(nowNanos);
-        } else if (!isAllocated && usableBytes < 2 * reserveBytes) {
+        } else if (!isAllocated && freeBytes < 2 * reserveBytes) {
             // The reserve is missing and there is no space to recreate it.
             readOnly = true;
-        } else if (isAllocated && usableBytes >= reserveBytes + reserveBytes / 2) {
+        } else if (isAllocated && freeBytes >= reserveBytes + reserveBytes / 2) {
             // Hysteresis: with one threshold the mode would flap with every deleted segment.
             readOnly = false;
         }
     }
 
-    private boolean canAllocate(long usableBytes, long nowNanos) {
-        return usableBytes >= 3 * reserveBytes && (!needsProbe || nowNanos - nextProbeNanos >= 0);
+    private boolean canAllocate(long freeBytes, long nowNanos) {
+        return freeBytes >= 3 * reserveBytes && (!needsProbe || nowNanos - nextProbeNanos >= 0);
     }
 
     private void grow(long nowNanos) throws IOException {

@@ -4,6 +4,7 @@ import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.SpacePriority;
 import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.StoredEntries;
@@ -42,8 +43,8 @@ public final class ReplicaLog implements PartitionLog {
 
         List<CorruptRange> repair(ReplicaLog group, List<Entry> entries) throws IOException;
 
-        /** The disk state shared by all groups. */
-        DiskState disk();
+        /** The disk state shared by all groups of this priority. */
+        DiskState disk(SpacePriority priority);
 
         LogJournal journal();
     }
@@ -77,6 +78,7 @@ public final class ReplicaLog implements PartitionLog {
     volatile CheckpointedLog checkpointed;
     volatile long retainedFromIndex = Long.MAX_VALUE;
     private volatile boolean servesReaders = true;
+    private volatile SpacePriority spacePriority = SpacePriority.NORMAL;
 
     /** -1 unless the partition has been compacted. */
     private volatile long requiredCompactedOffset = -1;
@@ -223,7 +225,7 @@ public final class ReplicaLog implements PartitionLog {
 
     @Override
     public DiskState diskState() {
-        DiskState disk = host.disk();
+        DiskState disk = host.disk(spacePriority);
         return segments.corruption().isEmpty()
                         && !corruptionSuspected
                         && !compacted.isCorrupt()
@@ -313,6 +315,15 @@ public final class ReplicaLog implements PartitionLog {
     @Override
     public void setServesReaders(boolean enabled) {
         servesReaders = enabled;
+    }
+
+    @Override
+    public void setSpacePriority(SpacePriority priority) {
+        spacePriority = priority;
+    }
+
+    public SpacePriority spacePriority() {
+        return spacePriority;
     }
 
     @Override

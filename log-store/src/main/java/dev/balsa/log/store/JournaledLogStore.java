@@ -6,6 +6,7 @@ import dev.balsa.log.LogDirectory;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.RecoveryReport;
+import dev.balsa.log.SpacePriority;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.log.StoreStats;
 import dev.balsa.log.SyncTimes;
@@ -106,6 +107,8 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     private @Nullable StorageThread backgroundThread;
     private boolean closed;
     private boolean filesClosed;
+    private volatile boolean isBrokerSlow;
+    private final long journalFileBytes;
 
     private JournaledLogStore(
             FileIo io,
@@ -124,7 +127,8 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         this.tailBytes = opened.tailBytes();
         this.recoveredVoters = opened.voters();
         this.replicas = new ReplicaRegistry(io, layout, pool, tailBytes, host);
-        this.reserve = new SpaceReserve(io, layout.root(), settings.reserveBytes() / 2);
+        this.reserve = new SpaceReserve(io, layout.root(), settings.reserveBytes() / 2, tailBytes::sum);
+        this.journalFileBytes = settings.journalFileBytes();
         this.segmentWriter = new SegmentWriter(
                 new SegmentCallbacks(checkpoints),
                 reserve::isReadOnly,
@@ -332,16 +336,27 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         }
 
         @Override
-        public DiskState disk() {
+        public DiskState disk(SpacePriority priority) {
             DiskState.Capacity capacity = switch (health()) {
                 case OPEN -> DiskState.Capacity.AVAILABLE;
                 case CONGESTED -> DiskState.Capacity.CONGESTED;
-                case READ_ONLY, FAILED -> DiskState.Capacity.FULL;
+                case READ_ONLY -> hasReserveFor(priority) ? DiskState.Capacity.AVAILABLE : DiskState.Capacity.FULL;
+                case FAILED -> DiskState.Capacity.FULL;
             };
-            boolean isSlow = syncs.isSlow();
+            boolean isSlow = isBrokerSlow || syncs.isSlow();
             return capacity == DiskState.Capacity.AVAILABLE && !isSlow
                     ? DiskState.HEALTHY
                     : new DiskState(capacity, false, isSlow);
+        }
+
+        /** A quarter of a journal file is kept for checkpoints, and an eighth each for votes and for essential logs. */
+        private boolean hasReserveFor(SpacePriority priority) {
+            long eighth = journal.maxBodyBytes() / 8;
+            return switch (priority) {
+                case NORMAL -> false;
+                case HIGH -> reserve.hasSpaceForPriorityWrites() && journal.freeBytes() > 4 * eighth;
+                case ESSENTIAL -> journal.freeBytes() > 3 * eighth;
+            };
         }
 
         @Override
@@ -484,6 +499,23 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     @Override
     public long syncNanos() {
         return syncs.nanos();
+    }
+
+    @Override
+    public boolean hasSlowSyncs() {
+        return syncs.isSlow();
+    }
+
+    @Override
+    public void setBrokerSlow(boolean isSlow) {
+        isBrokerSlow = isSlow;
+    }
+
+    @Override
+    public Space space() {
+        long logBytes =
+                bytesByTopic().values().stream().mapToLong(Long::longValue).sum();
+        return new Space(logBytes + journal.fileCount() * journalFileBytes, reserve.availableBytes());
     }
 
     @Override

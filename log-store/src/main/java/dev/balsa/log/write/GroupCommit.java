@@ -1,5 +1,6 @@
 package dev.balsa.log.write;
 
+import dev.balsa.log.SpacePriority;
 import dev.balsa.log.journal.FramePriority;
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalRecord;
@@ -138,6 +139,9 @@ public final class GroupCommit {
                     new IllegalStateException(queued + " bytes are queued, at most " + queueBytes + " are allowed"));
             return;
         }
+        if (write.group().spacePriority() != SpacePriority.NORMAL && background.isDiskFull()) {
+            write.treatAsControl();
+        }
         if (!write.holdsData()) {
             waitingControl.incrementAndGet();
         }
@@ -210,7 +214,9 @@ public final class GroupCommit {
             CompletableFuture<Void> probe = syncProbe.getAndSet(null);
             if (probe != null) {
                 journal.requireFiles();
+                syncs.begin();
                 journal.force();
+                syncs.endProbe();
                 probe.complete(null);
             }
             return drain();

@@ -34,7 +34,7 @@ final class PendingWrite {
     private final StoreWriter writer;
     private final long ticket;
     private final long sizeBytes;
-    private final boolean holdsData;
+    private boolean holdsData;
     private final @Nullable LogPrefix reset;
     private int takenEntries;
     private boolean headTaken;
@@ -67,6 +67,11 @@ final class PendingWrite {
      */
     boolean holdsData() {
         return holdsData;
+    }
+
+    /** Lets the write use the journal space of control traffic. Call it before the write is queued. */
+    void treatAsControl() {
+        holdsData = false;
     }
 
     ReplicaLog group() {

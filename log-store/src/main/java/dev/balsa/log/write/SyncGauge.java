@@ -35,6 +35,14 @@ public final class SyncGauge {
         startedNanos = clock.nanos();
     }
 
+    /** Ends an fsync without data. It clears the slow state of an idle disk, but is no sample of the latency. */
+    void endProbe() {
+        if (clock.nanos() - startedNanos < SLOW_NANOS / 2) {
+            consecutiveSlowSyncs = 0;
+        }
+        startedNanos = NONE;
+    }
+
     void end() {
         long duration = Math.max(0, clock.nanos() - startedNanos);
         long before = smoothedNanos;

@@ -150,6 +150,11 @@ public final class CrashFs implements FileIo {
         limitBytes = bytes;
     }
 
+    /** Fills the disk, so that files can grow by only this much in total. */
+    public synchronized void leaveFree(long bytes) {
+        limitBytes = usedBytes() + bytes;
+    }
+
     /** Like {@link #limitBytes}, but reported free space stays unlimited, as with a user quota. */
     public synchronized void limitByQuota(long bytes) {
         limitBytes = bytes;
@@ -281,6 +286,12 @@ public final class CrashFs implements FileIo {
     @Override
     public synchronized long usableBytes(Path directory) {
         return isQuota || limitBytes == Long.MAX_VALUE ? Long.MAX_VALUE : Math.max(0, limitBytes - usedBytes());
+    }
+
+    /** Unlimited: a limit stands for the files of other programs. */
+    @Override
+    public long totalBytes(Path directory) {
+        return Long.MAX_VALUE;
     }
 
     @Override

@@ -3,7 +3,9 @@ package dev.balsa.broker.api.admin;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.PartitionHealth;
+import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.proto.v1.BrokerLimit;
 import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.DescribeReplicationResponse;
 import dev.balsa.proto.v1.GetClusterResponse;
@@ -52,11 +54,25 @@ final class HealthMessages {
                     .setReplicas(broker.replicas())
                     .setDisk(broker.disk().state())
                     .setCorruptRanges(broker.disk().corruptRanges())
-                    .setRepairedRanges(broker.disk().repairedRanges());
+                    .setRepairedRanges(broker.disk().repairedRanges())
+                    .addAllLimits(
+                            broker.limits().stream().map(HealthMessages::limit).toList());
         }
         health.problems().forEach(problem -> response.addProblems(problem(problem)));
         health.warnings().forEach(warning -> response.addWarnings(problem(warning)));
         return response.build();
+    }
+
+    private static BrokerLimit limit(LimitUsage usage) {
+        return BrokerLimit.newBuilder()
+                .setName(usage.limit().id())
+                .setUnit(usage.limit().unit().name())
+                .setUsed(usage.used())
+                .setMax(usage.max())
+                .setRejections(usage.rejections())
+                .setLevel(usage.level().name())
+                .setRemedy(usage.limit().remedy())
+                .build();
     }
 
     private static ClusterProblem problem(ClusterHealth.Problem problem) {

@@ -18,6 +18,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
@@ -285,8 +286,11 @@ public final class GroupApi {
     private ListGroupsResponse page(Access access, GroupsState state, ListGroupsRequest query) {
         ListGroupsResponse.Builder page = ListGroupsResponse.newBuilder();
         Set<GroupState> states = Set.copyOf(query.getStatesList());
-        for (Group group : state.groups().values()) {
-            if (group.name().compareTo(query.getPageToken()) > 0
+        boolean needsEmpty = states.isEmpty() || states.contains(GroupState.GROUP_STATE_EMPTY);
+        for (Group group : needsEmpty
+                ? state.groups().valuesAfter(query.getPageToken())
+                : state.groups().resident()) {
+            if (CachedTable.NAME_ORDER.compare(group.name(), query.getPageToken()) > 0
                     && (states.isEmpty() || states.contains(state(group)))
                     && access.allows(AclOperation.DESCRIBE, Resource.group(group.name()))) {
                 if (page.getGroupsCount() == query.getPageSize()) {
@@ -305,7 +309,7 @@ public final class GroupApi {
     }
 
     private static ListGroupsResponse merge(List<ListGroupsResponse> pages, ListGroupsRequest query) {
-        SortedMap<String, GroupListing> byName = new TreeMap<>();
+        SortedMap<String, GroupListing> byName = new TreeMap<>(CachedTable.NAME_ORDER);
         SortedSet<Integer> unreachable = new TreeSet<>();
         boolean hasMore = false;
         for (ListGroupsResponse page : pages) {

@@ -1,6 +1,9 @@
 package dev.balsa.broker.api.memory;
 
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * A broker-wide memory limit, shared fairly between connections. Thread-safe.
@@ -25,6 +28,7 @@ public final class ByteBudget {
     private final long limitBytes;
     private final long reservedBytes;
     private final AtomicLong usedBytes = new AtomicLong();
+    private final LongAdder rejections = new LongAdder();
     private volatile boolean shortage;
 
     private ByteBudget(long limitBytes, long reservedBytes) {
@@ -58,6 +62,7 @@ public final class ByteBudget {
         if (limitBytes - usedBytes.get() - bytes < limitBytes / LOW_WATERMARK_DIVISOR) {
             shortage = true;
         }
+        rejections.increment();
         return false;
     }
 
@@ -93,5 +98,9 @@ public final class ByteBudget {
         boolean result = shortage;
         shortage = false;
         return result;
+    }
+
+    LimitUsage usage(Limit limit) {
+        return new LimitUsage(limit, usedBytes.get(), limitBytes, rejections.sum());
     }
 }

@@ -1,5 +1,9 @@
 package dev.balsa.broker.api.memory;
 
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import java.util.List;
+
 /**
  * The broker-wide memory budgets for client requests, shared by all front ends.
  *
@@ -15,6 +19,7 @@ public record ClientMemory(ByteBudget produce, ByteBudget responses, ByteBudget 
     private static final long MIN_BYTES = 20L << 20;
 
     private static final int BUDGETS_PER_HEAP = 12;
+    private static final int BUDGETS_PER_LARGE_HEAP = 16;
     private static final long MIN_REQUEST_LIMIT_BYTES = 16L << 20;
 
     /** One connection's usage of each budget. */
@@ -35,14 +40,25 @@ public record ClientMemory(ByteBudget produce, ByteBudget responses, ByteBudget 
         return of(DEFAULT_BYTES, DEFAULT_BYTES, DEFAULT_BYTES);
     }
 
-    /** Returns the default budgets, or smaller ones if the heap is too small for them. */
+    /**
+     * Returns budgets of a twelfth of the heap, up to the default. Beyond 1 GiB, the budgets for requests continue with
+     * a sixteenth. Responses stay at the default, because they are held in direct memory.
+     */
     public static ClientMemory forHeap(long heapBytes) {
         long bytes = Math.clamp(heapBytes / BUDGETS_PER_HEAP, MIN_BYTES, DEFAULT_BYTES);
-        return of(bytes, bytes, bytes);
+        long requestBytes = Math.max(bytes, heapBytes / BUDGETS_PER_LARGE_HEAP);
+        return of(requestBytes, bytes, requestBytes);
     }
 
     /** The heap that one decoded request may take: 16 to 32 MiB. */
     public long maxRequestBytes() {
         return Math.clamp(requests.limitBytes() / 2, MIN_REQUEST_LIMIT_BYTES, DEFAULT_BYTES / 2);
+    }
+
+    public List<LimitUsage> limits() {
+        return List.of(
+                produce.usage(Limit.PRODUCE_MEMORY),
+                responses.usage(Limit.FETCH_MEMORY),
+                requests.usage(Limit.REQUEST_MEMORY));
     }
 }

@@ -19,6 +19,7 @@ import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
+import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
@@ -45,6 +46,12 @@ import java.util.concurrent.Executor;
  */
 public final class TransactionApi {
     private static final int PAGE_SIZE = 2_000;
+    /** Ids in these states are always in the heap. */
+    private static final Set<TransactionState> UNFINISHED = Set.of(
+            TransactionState.TRANSACTION_STATE_ONGOING,
+            TransactionState.TRANSACTION_STATE_PREPARE_COMMIT,
+            TransactionState.TRANSACTION_STATE_PREPARE_ABORT);
+
     private static final int MAX_INSTANCE_ID_BYTES = 64;
 
     private final TransactionRouter router;
@@ -215,9 +222,12 @@ public final class TransactionApi {
         ListTransactionsResponse.Builder page =
                 ListTransactionsResponse.newBuilder().addCoveredPartitions(partition);
         Set<TransactionState> states = Set.copyOf(query.getStatesList());
-        for (TransactionalId id :
-                state.ids().tailMap(query.getStartAfter(), false).values()) {
-            if ((states.isEmpty() || states.contains(TransactionDescriptions.state(id)))
+        boolean needsIdle = states.isEmpty() || !UNFINISHED.containsAll(states);
+        for (TransactionalId id : needsIdle
+                ? state.ids().valuesAfter(query.getStartAfter())
+                : state.ids().resident()) {
+            if (CachedTable.NAME_ORDER.compare(id.name(), query.getStartAfter()) > 0
+                    && (states.isEmpty() || states.contains(TransactionDescriptions.state(id)))
                     && access.allows(AclOperation.DESCRIBE, Resource.transactionalId(id.name()))) {
                 if (page.getTransactionsCount() == PAGE_SIZE) {
                     return page.setNextStartAfter(
@@ -231,7 +241,7 @@ public final class TransactionApi {
     }
 
     private static ListTransactionsResponse merge(List<ListTransactionsResponse> pages) {
-        SortedMap<String, TransactionDescription> byId = new TreeMap<>();
+        SortedMap<String, TransactionDescription> byId = new TreeMap<>(CachedTable.NAME_ORDER);
         SortedSet<Integer> covered = new TreeSet<>();
         boolean hasMore = false;
         for (ListTransactionsResponse page : pages) {

@@ -61,7 +61,7 @@ public final class UnfinishedTransactions {
 
     private static List<Unfinished> scan(TransactionsState state, Set<Long> producerIds) {
         List<Unfinished> found = new ArrayList<>();
-        for (TransactionalId id : state.ids().values()) {
+        for (TransactionalId id : state.ids().resident()) {
             if (id.open() != null) {
                 found.add(new Unfinished(id.producer(), id.transactionNumber()));
             }

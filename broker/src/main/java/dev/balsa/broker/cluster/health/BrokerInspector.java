@@ -59,6 +59,7 @@ public final class BrokerInspector {
             Supplier<List<String>> divergences,
             Supplier<List<String>> compactionFailures,
             Supplier<BrokerReport.Expiry> expiry,
+            Supplier<BrokerConditions> conditions,
             long tickMs) {}
 
     private final Sources sources;
@@ -187,6 +188,7 @@ public final class BrokerInspector {
                     sources.divergences().get(),
                     sources.compactionFailures().get(),
                     sources.expiry().get(),
+                    sources.conditions().get(),
                     replicas);
         }
     }

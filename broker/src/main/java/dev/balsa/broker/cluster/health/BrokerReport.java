@@ -25,6 +25,7 @@ public record BrokerReport(
         List<String> divergences,
         List<String> compactionFailures,
         Expiry expiry,
+        BrokerConditions conditions,
         Map<RaftGroupId, Replica> replicas) {
     /** The value of an index, offset, duration or broker id that is not known. */
     public static final int UNKNOWN = -1;

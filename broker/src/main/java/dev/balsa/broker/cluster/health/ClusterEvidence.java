@@ -153,7 +153,8 @@ record ClusterEvidence(
                 report == null ? lastContactMs : 0,
                 (int) leaders,
                 replicas.size(),
-                report == null ? BrokerReport.Disk.NOT_REPORTED : report.disk());
+                report == null ? BrokerReport.Disk.NOT_REPORTED : report.disk(),
+                report == null ? List.of() : report.conditions().limits());
     }
 
     private static Stream<PartitionHealth.Replica> replicasOn(BrokerRegistration broker, PartitionHealth partition) {

@@ -1,6 +1,7 @@
 package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.controller.QuorumSurvey;
+import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import java.util.List;
@@ -30,6 +31,7 @@ public record ClusterHealth(
      *     {@link BrokerReport#UNKNOWN}
      * @param leaders the number of partitions that it leads
      * @param replicas the number of partitions with a replica on it
+     * @param limits empty if it did not respond
      */
     public record Broker(
             BrokerRegistration registration,
@@ -38,7 +40,8 @@ public record ClusterHealth(
             long lastContactMs,
             int leaders,
             int replicas,
-            BrokerReport.Disk disk) {}
+            BrokerReport.Disk disk,
+            List<LimitUsage> limits) {}
 
     /**
      * One cause of an unhealthy cluster, or one warning.
@@ -65,7 +68,13 @@ public record ClusterHealth(
         RETENTION_PAUSED,
         LEADERLESS,
         COORDINATOR_UNAVAILABLE,
-        UNDER_REPLICATED
+        UNDER_REPLICATED,
+        LIMIT_NEAR,
+        LIMIT_REACHED,
+        DISK_FILLING,
+        CERTIFICATE_EXPIRING,
+        CERTIFICATE_EXPIRED,
+        BROKER_SLOW
     }
 
     /**

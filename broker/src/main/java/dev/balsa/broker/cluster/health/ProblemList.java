@@ -4,6 +4,7 @@ import dev.balsa.broker.cluster.health.ClusterHealth.Kind;
 import dev.balsa.broker.cluster.health.ClusterHealth.Problem;
 import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
 import dev.balsa.broker.cluster.health.PartitionHealth.State;
+import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.log.StoreHealth;
@@ -57,10 +58,11 @@ final class ProblemList {
                     id,
                     "the clock of broker " + id + " " + report.expiry().clock().describeSkew());
         }
+        problems.addAll(report.conditions().problems(id));
         BrokerReport.Disk disk = report.disk();
         String subject = "the disk of broker " + id;
         if (disk.state().equals(StoreHealth.READ_ONLY.name())) {
-            add(Kind.DISK_FULL, id, subject + " is full and rejects records; free some space or shorten retention");
+            add(Kind.DISK_FULL, id, subject + " is full and rejects records; " + Limit.DISK.remedy());
         }
         if (disk.state().equals(StoreHealth.FAILED.name())) {
             add(
@@ -207,7 +209,9 @@ final class ProblemList {
                         "broker " + id + " has paused retention, because it cannot confirm its topic options with the"
                                 + " active controller, or the time with a majority of the nodes; restore their"
                                 + " connections, or finish the upgrade"));
-        return Stream.concat(jump, paused).toList();
+        Stream<Problem> conditions = reports.stream()
+                .flatMap(report -> report.conditions().warnings(report.self().brokerId()).stream());
+        return Stream.of(jump, paused, conditions).flatMap(part -> part).toList();
     }
 
     List<Problem> toList() {

@@ -68,6 +68,9 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     /** Groups being stopped or deleted. Other tasks for them or their directories must wait. */
     private final Map<RaftGroupId, PartitionId> removing = new ConcurrentSkipListMap<>();
 
+    /** Assigned replicas that had no log at startup, until they are reported. */
+    private final Map<RaftGroupId, PartitionAssignment> missing = new ConcurrentSkipListMap<>();
+
     /** @param assignment null if the partition has been deleted */
     private record PendingTask(ReplicaTask task, @Nullable PartitionAssignment assignment) {}
 
@@ -100,18 +103,28 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             if (loaded.placedReplicas(assignment.partition()).contains(dependencies.self())
                     && !localLogs.containsKey(group)
                     && !tasks.containsKey(group)) {
-                LOG.error(
-                        "the log of {} is gone from this data directory; the replica stays offline, because "
-                                + "voting with an empty log could lose acknowledged records",
-                        assignment);
+                missing.put(group, assignment);
             }
         }
-        schedule();
+        retry();
+    }
+
+    /** Until the metadata has caught up, a missing log may belong to a topic that was deleted just before a crash. */
+    private void reportMissing() {
+        if (!missing.isEmpty() && dependencies.isCaughtUp().getAsBoolean()) {
+            missing.values()
+                    .forEach(assignment -> LOG.error(
+                            "the log of {} is gone from this data directory; the replica stays offline, because "
+                                    + "voting with an empty log could lose acknowledged records",
+                            assignment));
+            missing.clear();
+        }
     }
 
     @Override
     public void onMetadataChange(MetadataDelta delta) {
         delta.tasksFor(dependencies.self()).forEach((group, task) -> {
+            missing.remove(group);
             PartitionAssignment assignment = delta.image().partition(group);
             enqueue(group, new PendingTask(task, assignment));
         });
@@ -126,6 +139,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
 
     /** Retries deferred tasks. Call it periodically. */
     public void retry() {
+        reportMissing();
         schedule();
     }
 
@@ -296,7 +310,13 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             LOG.info("removed the replica of {}", group);
             schedule();
         } catch (IOException | RuntimeException e) {
-            dependencies.fatal().accept("the replica of " + group + " cannot be removed: " + e.getMessage());
+            if (e instanceof IOException failure && DiskFull.isCauseOf(failure)) {
+                // The log is gone by now, so the state database soon has space again.
+                removing.remove(group);
+                defer(group, new PendingTask(ReplicaTask.DELETE, null));
+            } else {
+                dependencies.fatal().accept("the replica of " + group + " cannot be removed: " + e.getMessage());
+            }
         }
     }
 }

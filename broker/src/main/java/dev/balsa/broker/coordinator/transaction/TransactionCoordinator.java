@@ -4,6 +4,7 @@ import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.RecordValues;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
 import dev.balsa.common.error.ErrorReason;
@@ -39,15 +40,18 @@ public final class TransactionCoordinator extends Coordinator {
     private final StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime;
     private final TransactionDeadlines deadlines = new TransactionDeadlines();
     private final Consumer<TransactionalId.Outcome> onEnded;
+    private final Rejections rejections;
 
     TransactionCoordinator(
             int partition,
             RaftGroup group,
             TransactionDependencies dependencies,
             StoredTransactions store,
-            Consumer<TransactionalId.Outcome> onEnded) {
+            Consumer<TransactionalId.Outcome> onEnded,
+            Rejections rejections) {
         super(partition, group, dependencies.leadership());
         this.onEnded = onEnded;
+        this.rejections = rejections;
         this.dependencies = dependencies;
         this.runtime = new StateMachineRuntime<>(
                 group,
@@ -83,6 +87,7 @@ public final class TransactionCoordinator extends Coordinator {
         };
         TransactionCommand command = new TransactionCommand(
                 request, spareProducerId, REQUEST_BYTES + ELEMENT_BYTES * elements, deadlineNanos);
+        command.countRejection(rejections);
         runtime.submit(command);
         return command.reply();
     }

@@ -2,8 +2,12 @@ package dev.balsa.broker.coordinator.transaction;
 
 import dev.balsa.broker.coordinator.CoordinatorRegistry;
 import dev.balsa.broker.coordinator.transaction.TransactionalId.Outcome;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.limit.Rejections;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.raft.runtime.RaftHost;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -14,6 +18,7 @@ public final class TransactionCoordinators extends CoordinatorRegistry<Transacti
 
     private final TransactionDependencies dependencies;
     private final Map<Outcome, Long> ended = new ConcurrentHashMap<>();
+    private final Rejections rejections = new Rejections();
 
     public TransactionCoordinators(RaftHost host, TransactionDependencies dependencies) {
         super(host, dependencies.stores(), dependencies.worker(), dependencies.wallClock());
@@ -23,11 +28,25 @@ public final class TransactionCoordinators extends CoordinatorRegistry<Transacti
     @Override
     protected TransactionCoordinator create(int partition, RaftGroup group, StoredTransactions store) {
         return new TransactionCoordinator(
-                partition, group, dependencies, store, outcome -> ended.merge(outcome, 1L, Long::sum));
+                partition, group, dependencies, store, outcome -> ended.merge(outcome, 1L, Long::sum), rejections);
     }
 
     /** The number of transactions that this broker has ended with this outcome since it started. */
     public long ended(Outcome outcome) {
         return ended.getOrDefault(outcome, 0L);
+    }
+
+    /** @param partitions of the transactions topic, which have equal shares of each limit */
+    public List<LimitUsage> limits(int partitions) {
+        TransactionSettings settings = dependencies.settings();
+        return List.of(
+                rejections.usage(
+                        Limit.TRANSACTIONAL_IDS,
+                        fullest(replica -> replica.state().ids().sizes().count()) * partitions,
+                        settings.maxIds() * partitions),
+                rejections.usage(
+                        Limit.TRANSACTION_MEMORY,
+                        fullest(replica -> replica.state().ids().sizes().activeBytes()) * partitions,
+                        settings.maxStateBytes() * partitions));
     }
 }

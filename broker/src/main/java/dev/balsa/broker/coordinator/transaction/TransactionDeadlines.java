@@ -32,8 +32,8 @@ final class TransactionDeadlines {
 
     /** Observes a state that was loaded or installed as a whole. */
     void observe(TransactionsState state, long nowNanos) {
-        byName.keySet().retainAll(state.ids().keySet());
-        state.ids().values().forEach(id -> observe(id, nowNanos));
+        byName.keySet().removeIf(name -> state.ids().getResident(name) == null);
+        state.ids().resident().forEach(id -> observe(id, nowNanos));
     }
 
     /**
@@ -41,7 +41,7 @@ final class TransactionDeadlines {
      * may have seen a transaction late, after a restart or while catching up.
      */
     void tighten(TransactionsState state, long wallMs, long nowNanos) {
-        for (TransactionalId id : state.ids().values()) {
+        for (TransactionalId id : state.ids().resident()) {
             TransactionalId.Open open = id.open();
             Deadline known = byName.get(id.name());
             if (open != null && known != null) {

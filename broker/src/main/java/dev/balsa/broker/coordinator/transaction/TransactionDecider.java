@@ -109,8 +109,11 @@ final class TransactionDecider {
             throws FailureException {
         TransactionalId id = state.find(name);
         if (id == null) {
-            if (state.sizeBytes() >= settings.maxStateBytes() / 2) {
-                throw TransactionErrors.full();
+            if (state.ids().sizes().count() >= settings.maxIds()) {
+                throw TransactionErrors.tooManyIds();
+            }
+            if (state.ids().sizes().idleBytes() >= settings.maxStateBytes() + settings.cacheBytes()) {
+                throw TransactionErrors.awaitingCheckpoint();
             }
             Owner first = new Owner(instanceId, (short) 0, timeoutMs, true);
             return spare.isEmpty() ? null : TransactionalId.create(name, spare.getAsLong(), first);
@@ -164,7 +167,8 @@ final class TransactionDecider {
         if (grown.participants() > TransactionSettings.MAX_PARTICIPANTS) {
             throw TransactionErrors.awaitingMarkers(id.name());
         }
-        if (state.sizeBytes() + grown.sizeBytes() - id.sizeBytes() > settings.maxStateBytes()) {
+        // A transaction that has begun may go on, so that it ends and frees its memory.
+        if (state.ids().sizes().activeBytes() / 2 >= settings.maxStateBytes()) {
             throw TransactionErrors.full();
         }
         store(grown);
@@ -176,6 +180,9 @@ final class TransactionDecider {
         int maxPending = id.keptEpoch() ? 1 : TransactionSettings.MAX_PENDING_MARKERS;
         if (id.markers().size() >= maxPending) {
             throw TransactionErrors.awaitingMarkers(id.name());
+        }
+        if (state.ids().sizes().activeBytes() >= settings.maxStateBytes()) {
+            throw TransactionErrors.full();
         }
         return id.begin(nowMs);
     }

@@ -2,6 +2,7 @@ package dev.balsa.broker.coordinator.transaction;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.common.error.ErrorReason;
@@ -72,11 +73,25 @@ final class TransactionErrors {
     }
 
     static FailureException full() {
+        return Limit.TRANSACTION_MEMORY
+                .failure(ErrorReason.THROTTLED, "the transaction coordinator has too many unfinished transactions")
+                .withRetryAfterMs(FULL_RETRY_MS)
+                .toException();
+    }
+
+    static FailureException tooManyIds() {
+        return Limit.TRANSACTIONAL_IDS
+                .failure(
+                        ErrorReason.LIMIT_EXCEEDED,
+                        "the transaction coordinator has no room for a new transactional id")
+                .toException();
+    }
+
+    static FailureException awaitingCheckpoint() {
         return Failure.of(
                         ErrorReason.THROTTLED,
-                        "the transaction coordinator has no memory left; reuse transactional ids, lower"
-                                + " transactional.id.expiration.ms, or give the brokers a larger heap")
-                .withRetryAfterMs(FULL_RETRY_MS)
+                        "new transactional ids arrive faster than the coordinator saves them; retry shortly")
+                .withRetryAfterMs(MARKER_RETRY_MS)
                 .toException();
     }
 

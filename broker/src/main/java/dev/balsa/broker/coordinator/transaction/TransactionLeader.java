@@ -6,6 +6,7 @@ import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.replication.statemachine.Request;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
+import dev.balsa.broker.replication.statemachine.TableSweep;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,20 +22,19 @@ import org.slf4j.LoggerFactory;
 final class TransactionLeader implements StateMachine.Leader<TransactionsState, TransactionCommand, TransactionRecord> {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionLeader.class);
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long MAX_EXPIRY_CHECK_MS = 30_000;
 
     private final StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime;
     private final TransactionDependencies dependencies;
     private final TransactionDeadlines deadlines;
     private final MarkerDelivery markers;
     private final DelayedInits inits;
+    private final TableSweep<TransactionalId, TransactionRequest> expiry;
     private final Consumer<TransactionalId.Outcome> onEnded;
 
     /** Timers pause while their earlier requests are pending, which bounds the queue. */
     private int pendingInternal;
 
     private long checkedNanos;
-    private long expiryCheckedNanos;
 
     TransactionLeader(
             StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime,
@@ -48,11 +48,12 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
         this.deadlines = deadlines;
         long nowNanos = dependencies.clock().nanos();
         checkedNanos = nowNanos;
-        expiryCheckedNanos = nowNanos;
+        expiry = new TableSweep<>(
+                dependencies.worker(), eventLoop, dependencies.settings().idExpirationMs(), nowNanos, this::submit);
         deadlines.tighten(runtime.state(), dependencies.wallClock().millis(), nowNanos);
         markers = new MarkerDelivery(dependencies.markers(), eventLoop, this::onConfirmed, nowNanos);
         inits = new DelayedInits(markers);
-        markers.onCommit(runtime.state().ids().values());
+        markers.onCommit(runtime.state().ids().resident());
     }
 
     @Override
@@ -152,18 +153,17 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
         checkedNanos = nowNanos;
         List<TransactionRequest> due = new ArrayList<>(deadlines.overdue(nowNanos));
         due.addAll(markers.completed());
-        long expirationMs = dependencies.settings().idExpirationMs();
-        if (nowNanos - expiryCheckedNanos
-                >= TimeUnit.MILLISECONDS.toNanos(Math.min(expirationMs, MAX_EXPIRY_CHECK_MS))) {
-            expiryCheckedNanos = nowNanos;
-            long idleSinceMs = dependencies.retention().clock().now().expiryMs(expirationMs) - expirationMs;
-            for (TransactionalId id : runtime.state().ids().values()) {
-                if (id.isIdle() && id.updatedAtMs() <= idleSinceMs) {
-                    due.add(new TransactionRequest.Expire(id.name(), idleSinceMs));
-                }
-            }
-        }
         submit(due);
+        if (expiry.isDue(nowNanos)) {
+            long expirationMs = dependencies.settings().idExpirationMs();
+            long idleSinceMs = dependencies.retention().clock().now().expiryMs(expirationMs) - expirationMs;
+            expiry.step(
+                    nowNanos,
+                    runtime.state().ids(),
+                    id -> id.isIdle() && id.updatedAtMs() <= idleSinceMs
+                            ? List.of(new TransactionRequest.Expire(id.name(), idleSinceMs))
+                            : List.of());
+        }
     }
 
     /** A request that fails is still due at the next check. */

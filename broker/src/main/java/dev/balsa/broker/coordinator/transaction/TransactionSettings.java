@@ -5,9 +5,12 @@ package dev.balsa.broker.coordinator.transaction;
  *
  * @param maxTimeoutMs the longest transaction timeout that a producer may request
  * @param idExpirationMs the idle time after which a transactional id is removed
- * @param maxStateBytes the heap for one partition of the transactions topic; new ids may fill half of it
+ * @param maxStateBytes the heap for the unfinished transactions of one partition of the transactions topic
+ * @param maxIds the transactional ids of one partition
+ * @param cacheBytes the heap for the idle ids of one partition
  */
-public record TransactionSettings(int maxTimeoutMs, long idExpirationMs, long maxStateBytes) {
+public record TransactionSettings(
+        int maxTimeoutMs, long idExpirationMs, long maxStateBytes, long maxIds, long cacheBytes) {
     /** Per transactional id, including ended transactions whose markers are pending. */
     public static final int MAX_PARTICIPANTS = 10_000;
 

@@ -1,18 +1,28 @@
 package dev.balsa.broker.coordinator.transaction;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.replication.statemachine.CachedTable;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.pcollections.TreePMap;
 
 /**
  * The immutable state of one partition of the transactions topic.
  *
- * @param ids by name
- * @param sizeBytes an estimate of the heap that they retain
+ * @param ids by name; those with an open transaction or a pending marker are always in the heap
  */
-public record TransactionsState(TreePMap<String, TransactionalId> ids, long sizeBytes) {
-    static final TransactionsState EMPTY = new TransactionsState(TreePMap.empty(), 0);
+public record TransactionsState(CachedTable<TransactionalId> ids) {
+    static final CachedTable.Weigher<TransactionalId> WEIGHER = new CachedTable.Weigher<>() {
+        @Override
+        public long sizeBytes(TransactionalId id) {
+            return id.sizeBytes();
+        }
+
+        @Override
+        public boolean isIdle(TransactionalId id) {
+            return id.isIdle();
+        }
+    };
+    static final TransactionsState EMPTY = new TransactionsState(CachedTable.empty(WEIGHER));
 
     public @Nullable TransactionalId find(String name) {
         return ids.get(name);
@@ -36,12 +46,7 @@ public record TransactionsState(TreePMap<String, TransactionalId> ids, long size
     }
 
     TransactionsState apply(TransactionRecord record) {
-        TransactionalId before = find(record.name());
-        long othersBytes = sizeBytes - (before == null ? 0 : before.sizeBytes());
-        return switch (record) {
-            case TransactionRecord.Stored(TransactionalId id) ->
-                new TransactionsState(ids.plus(id.name(), id), othersBytes + id.sizeBytes());
-            case TransactionRecord.Removed(String name) -> new TransactionsState(ids.minus(name), othersBytes);
-        };
+        return new TransactionsState(
+                ids.with(record.name(), record instanceof TransactionRecord.Stored(TransactionalId id) ? id : null));
     }
 }

@@ -43,10 +43,6 @@ public final class ClientConnections {
                 () -> 0, ClientMemory.of(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE), Long.MAX_VALUE);
     }
 
-    public int count() {
-        return connections.size();
-    }
-
     ClientMemory budgets() {
         return budgets;
     }

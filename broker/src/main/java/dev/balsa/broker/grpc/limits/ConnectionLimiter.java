@@ -1,5 +1,6 @@
 package dev.balsa.broker.grpc.limits;
 
+import dev.balsa.broker.api.memory.ConnectionBudget;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
@@ -40,9 +41,9 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
 
     private final ClientConnections connections;
     private final EventLoopGroup loops;
-    private final int maxConnections;
+    private final ConnectionBudget budget;
     private final @Nullable SslContext tls;
-    private final AtomicInteger open = new AtomicInteger();
+
     private final AtomicInteger rejecting = new AtomicInteger();
     private final Map<SocketAddress, ClientConnection> byAddress = new ConcurrentHashMap<>();
 
@@ -51,11 +52,11 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
      * @param tls encrypts the rejections; null for plaintext
      */
     public ConnectionLimiter(
-            ClientConnections connections, EventLoopGroup loops, int maxConnections, @Nullable SslContext tls) {
+            ClientConnections connections, EventLoopGroup loops, ConnectionBudget budget, @Nullable SslContext tls) {
         this.tls = tls;
         this.connections = connections;
         this.loops = loops;
-        this.maxConnections = maxConnections;
+        this.budget = budget;
     }
 
     /** Returns the filter that associates calls with their connection. */
@@ -77,15 +78,14 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         Channel client = (Channel) message;
-        if (open.incrementAndGet() > maxConnections) {
-            open.decrementAndGet();
+        if (!budget.tryAcquire(ConnectionBudget.Protocol.GRPC)) {
             reject(client);
             return;
         }
         SocketAddress address = client.remoteAddress();
         if (address == null) {
             // Already disconnected. Without an address its calls could not be attributed to it.
-            open.decrementAndGet();
+            budget.release(ConnectionBudget.Protocol.GRPC);
             client.unsafe().closeForcibly();
             return;
         }
@@ -93,7 +93,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
         byAddress.put(address, throttle.connection());
         connections.opened(throttle.connection());
         client.closeFuture().addListener(closed -> {
-            open.decrementAndGet();
+            budget.release(ConnectionBudget.Protocol.GRPC);
             byAddress.remove(address, throttle.connection());
             connections.closed(throttle.connection());
         });
@@ -112,7 +112,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
             LOG.warn(
                     "Rejecting a connection from {}: the limit of {} is reached (max.connections)",
                     client.remoteAddress(),
-                    maxConnections);
+                    budget.max());
         }
         client.closeFuture().addListener(closed -> rejecting.decrementAndGet());
         if (tls != null) {
@@ -138,7 +138,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
         }
 
         private void sendGoAway(ChannelHandlerContext ctx) {
-            byte[] reason = ("this broker serves " + maxConnections
+            byte[] reason = ("this broker serves " + budget.max()
                             + " connections already; share connections, close idle ones, or raise max.connections")
                     .getBytes(StandardCharsets.UTF_8);
             ByteBuf frame = ctx.alloc().buffer();

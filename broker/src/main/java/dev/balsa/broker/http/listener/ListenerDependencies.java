@@ -3,6 +3,7 @@ package dev.balsa.broker.http.listener;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.broker.security.BrokerSecurity;
 import java.net.InetSocketAddress;
@@ -11,7 +12,7 @@ import java.util.function.BooleanSupplier;
 /**
  * The parts of a broker that a {@link ListenerExtension} uses.
  *
- * @param memory shared with the gRPC listener
+ * @param memory shared with the gRPC listener, as is {@code connections}
  * @param loops shared with the gRPC listener and with Raft traffic, so they must never block
  * @param isPaused whether an injected fault forbids starting requests
  */
@@ -22,5 +23,5 @@ public record ListenerDependencies(
         ClientMemory memory,
         RequestObserver observer,
         EventLoops loops,
-        int maxConnections,
+        ConnectionBudget connections,
         BooleanSupplier isPaused) {}

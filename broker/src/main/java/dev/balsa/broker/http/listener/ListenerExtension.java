@@ -8,8 +8,6 @@ public interface ListenerExtension {
     interface Bound extends AutoCloseable {
         int port();
 
-        int connections();
-
         /** Stops listening and closes all connections. Blocking and idempotent. */
         @Override
         void close();

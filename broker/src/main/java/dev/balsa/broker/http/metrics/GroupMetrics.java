@@ -12,6 +12,7 @@ import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.ReplicaView;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,6 +29,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Reports the consumer groups that this broker coordinates. The lag of a partition comes from the local replica if
  * there is one. For other partitions a scrape starts a lookup at their leaders, and reports the previous one.
+ * Groups without members have a lag only while they are cached, which the most recently used are.
  */
 public final class GroupMetrics implements MetricSource {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMetrics.class);
@@ -76,10 +78,12 @@ public final class GroupMetrics implements MetricSource {
         Lags lags = new Lags();
         for (GroupCoordinator coordinator : coordinators.all()) {
             if (coordinator.view().leads()) {
-                coordinator.state().groups().forEach((_, group) -> {
+                CachedTable<Group> groups = coordinator.state().groups();
+                states.merge("empty", Math.toIntExact(groups.sizes().evicted()), Integer::sum);
+                for (Group group : groups.resident()) {
                     states.merge(state(group), 1, Integer::sum);
                     lags.add(group);
-                });
+                }
             }
         }
         states.forEach((state, count) -> samples.add(Metric.GROUPS, count, state));

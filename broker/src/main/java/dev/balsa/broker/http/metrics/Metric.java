@@ -83,6 +83,19 @@ public enum Metric {
     RETENTION_PAUSED(
             Type.GAUGE,
             "1 while retention waits for the controller to confirm the topic options, or for a majority's time."),
+    LIMIT_USED(Type.GAUGE, "Use of a limited resource, in bytes or as a count, as in balsa cluster limits.", "limit"),
+    LIMIT_MAX(Type.GAUGE, "The limit of a resource, in the same unit.", "limit"),
+    LIMIT_LEVEL(
+            Type.GAUGE,
+            "0 if a limit needs no attention, 1 from 80 % of it, and 2 while it rejects new clients.",
+            "limit"),
+    LIMIT_REJECTIONS(Type.COUNTER, "Requests and connections that a limit has rejected.", "limit"),
+    CERTIFICATE_REMAINING_SECONDS(
+            Type.GAUGE, "Time until the first of this node's certificates expires. +Inf without TLS."),
+    SLOW(Type.GAUGE, "1 while this broker leaves its leaderships to others, because its disk or event loops are slow."),
+    DISK_FULL_IN_SECONDS(
+            Type.GAUGE,
+            "Time until a data directory is full at the rate of the last half hour. +Inf if none is filling up."),
     DISK_STATE(Type.GAUGE, "1 for the current state: open, congested, read_only or failed.", "directory", "state"),
     DISK_AVAILABLE_BYTES(Type.GAUGE, "Free space in the file system of a data directory.", "directory"),
     DISK_SIZE_BYTES(Type.GAUGE, "Size of the file system of a data directory.", "directory");

@@ -4,7 +4,6 @@ import dev.balsa.broker.coordinator.transaction.TransactionCoordinator;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionalId;
 import java.time.InstantSource;
-import java.util.Map;
 
 /** Reports the transactions that this broker coordinates. */
 public record TransactionMetrics(TransactionCoordinators coordinators, InstantSource wallClock)
@@ -19,14 +18,13 @@ public record TransactionMetrics(TransactionCoordinators coordinators, InstantSo
             if (!coordinator.view().leads()) {
                 continue;
             }
-            for (Map.Entry<String, TransactionalId> entry :
-                    coordinator.state().ids().entrySet()) {
-                TransactionalId.Open transaction = entry.getValue().open();
+            for (TransactionalId id : coordinator.state().ids().resident()) {
+                TransactionalId.Open transaction = id.open();
                 if (transaction != null) {
                     open++;
                     oldestMs = Math.min(oldestMs, transaction.startedAtMs());
                 }
-                completing += entry.getValue().markers().size();
+                completing += id.markers().size();
             }
         }
         samples.add(Metric.TRANSACTIONS_OPEN, open);

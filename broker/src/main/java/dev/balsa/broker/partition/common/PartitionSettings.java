@@ -9,7 +9,7 @@ package dev.balsa.broker.partition.common;
  * @param maxUncommittedBytes uncommitted bytes appended by this leader; further batches queue. Below Raft's limit,
  *     which only an inherited tail can then exceed
  * @param maxProposalBytes bytes per Raft proposal
- * @param maxProducers idempotent producers tracked; the least recently active is evicted
+ * @param maxOpenTransactions further transactions are throttled
  * @param producerExpiryMs inactivity after which a producer expires, in entry append time
  * @param maxFetchWaiters long polls and subscriptions waiting for a commit
  * @param saveEveryEntries producer state is saved after this many entries, or after {@code saveEveryNanos}
@@ -19,7 +19,7 @@ public record PartitionSettings(
         int maxQueuedBytes,
         int maxUncommittedBytes,
         int maxProposalBytes,
-        int maxProducers,
+        int maxOpenTransactions,
         long producerExpiryMs,
         int maxFetchWaiters,
         int saveEveryEntries,
@@ -31,7 +31,7 @@ public record PartitionSettings(
             /* maxQueuedBytes= */ 32 << 20,
             /* maxUncommittedBytes= */ 6 << 20,
             /* maxProposalBytes= */ 1 << 20,
-            /* maxProducers= */ 10_000,
+            /* maxOpenTransactions= */ 10_000,
             /* producerExpiryMs= */ 7L * 24 * 60 * 60 * 1000,
             /* maxFetchWaiters= */ 1_000,
             /* saveEveryEntries= */ 2_000,
@@ -44,14 +44,15 @@ public record PartitionSettings(
         }
     }
 
-    public PartitionSettings withMaxBatchBytes(int bytes) {
+    /** Returns a copy with the configurable limits: {@code maxBatchBytes} and {@code producerExpiryMs}. */
+    public PartitionSettings with(int bytes, long expiryMs) {
         return new PartitionSettings(
                 bytes,
                 maxQueuedBytes,
                 maxUncommittedBytes,
                 maxProposalBytes,
-                maxProducers,
-                producerExpiryMs,
+                maxOpenTransactions,
+                expiryMs,
                 maxFetchWaiters,
                 saveEveryEntries,
                 saveEveryNanos);

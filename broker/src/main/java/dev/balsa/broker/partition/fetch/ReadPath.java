@@ -537,7 +537,10 @@ public final class ReadPath {
     }
 
     private Failure unreadable(Exception problem) {
-        LOG.error("{} cannot be read from segments", partition, problem);
+        // A read that overlaps the deletion of its topic finds no file.
+        if (!leadership.isHalted()) {
+            LOG.error("{} cannot be read from segments", partition, problem);
+        }
         return unreadable();
     }
 

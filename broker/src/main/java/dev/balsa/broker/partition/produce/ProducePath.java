@@ -8,6 +8,7 @@ import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.MarkerPayload;
+import dev.balsa.broker.partition.producerstate.ProducerBudget;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.partition.producerstate.WrittenBatch;
 import dev.balsa.broker.replication.retention.ControlProposal;
@@ -57,6 +58,7 @@ public final class ProducePath {
     private final CommittedProducers producers;
     private final PendingProduces pending;
     private final UncommittedBytes brokerBudget;
+    private final ProducerBudget producerBudget;
     private final MonotonicClock clock;
     private final Supplier<Failure> lost;
     private final WriteQueue queue = new WriteQueue();
@@ -78,15 +80,16 @@ public final class ProducePath {
             PartitionSettings settings,
             MonotonicClock clock,
             LongSupplier logStartOffset,
-            UncommittedBytes brokerBudget,
+            PartitionBudgets budgets,
             AbortedMemory.Share abortedMemory) {
-        this.brokerBudget = brokerBudget;
+        this.brokerBudget = budgets.uncommitted();
+        this.producerBudget = budgets.producers();
         this.group = group;
         this.leadership = leadership;
         this.producers = producers;
         this.deduplicator = new ProducerDeduplicator(producers);
         this.gate = new TransactionGate(
-                producers, settings.maxProducers(), abortedMemory, group::execute, this::requestRecheck);
+                producers, settings.maxOpenTransactions(), abortedMemory, group::execute, this::requestRecheck);
         this.pending = new PendingProduces(logStartOffset, brokerBudget);
         this.clock = clock;
         this.lost = leadership::lost;
@@ -373,6 +376,10 @@ public final class ProducePath {
             return true;
         }
         switch (deduplicator.decide(write)) {
+            case ProducerDeduplicator.Decision.Append()
+            when producerBudget.isExhausted()
+                    && deduplicator.isUnknown(write.batch().producerId()) ->
+                PendingProduces.reject(write, producerBudget.reject());
             case ProducerDeduplicator.Decision.Append() -> {
                 gate.propose(write.batch());
                 accepted.add(new Accepted(completeIfNoAcks(write), deduplicator.propose(write.batch())));

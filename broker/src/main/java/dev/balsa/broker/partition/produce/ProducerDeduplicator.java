@@ -51,9 +51,11 @@ final class ProducerDeduplicator {
 
     Decision decide(ProduceWrite write) {
         long producerId = write.batch().producerId();
-        return write.acceptsUnknownProducer() && !tail.containsKey(producerId) && committed.find(producerId) == null
-                ? APPEND
-                : decide(write.batch());
+        return write.acceptsUnknownProducer() && isUnknown(producerId) ? APPEND : decide(write.batch());
+    }
+
+    boolean isUnknown(long producerId) {
+        return !tail.containsKey(producerId) && committed.find(producerId) == null;
     }
 
     Decision decide(CheckedBatch batch) {

@@ -24,7 +24,6 @@ import java.util.concurrent.Executor;
  * only.
  */
 final class TransactionGate {
-    private static final long FULL_RETRY_MS = 1_000;
 
     /** The result of a check. */
     sealed interface Decision {
@@ -70,12 +69,7 @@ final class TransactionGate {
         CheckedBatch batch = write.batch();
         Registration registration = write.registration();
         if (registration == null) {
-            boolean hasState = !tail.isEmpty()
-                    || !proposed.isEmpty()
-                    || !producers.transactions().isEmpty();
-            return hasState
-                            && batch.isIdempotent()
-                            && current(batch.producerId()).open() != null
+            return batch.isIdempotent() && isOpen(batch.producerId())
                     ? new Decision.Reject(notTransactional(batch))
                     : PASS;
         }
@@ -154,7 +148,7 @@ final class TransactionGate {
         if (committed.openCount() + tail.size() + proposed.size() >= maxOpen) {
             return new Decision.Reject(ProducePath.throttled("this partition has too many open transactions"));
         }
-        return abortedMemory.isExhausted() ? new Decision.Reject(tooManyAborted()) : PASS;
+        return abortedMemory.isExhausted() ? new Decision.Reject(abortedMemory.reject()) : PASS;
     }
 
     private void await(Registration registration, CompletableFuture<?> outcome) {
@@ -164,6 +158,13 @@ final class TransactionGate {
                 onRegistration.run();
             }));
         }
+    }
+
+    /** Never reads an evicted row, since every batch without a transaction takes this path. */
+    private boolean isOpen(long producerId) {
+        TransactionState state =
+                tail.isEmpty() && proposed.isEmpty() ? null : proposed.getOrDefault(producerId, tail.get(producerId));
+        return state == null ? producers.transactions().isOpen(producerId) : state.open() != null;
     }
 
     private TransactionState current(long producerId) {
@@ -189,13 +190,5 @@ final class TransactionGate {
                 ErrorReason.INVALID_TRANSACTION_STATE,
                 "producer " + batch.producerId() + " has an open transaction in this partition, but the batch is not"
                         + " transactional; set transactional_id, or use another producer id");
-    }
-
-    private static Failure tooManyAborted() {
-        return Failure.of(
-                        ErrorReason.THROTTLED,
-                        "this partition retains too many aborted transactions to begin another; delete its old records"
-                                + " or lower the topic's retention, or its max.compaction.lag.ms if it is compacted")
-                .withRetryAfterMs(FULL_RETRY_MS);
     }
 }

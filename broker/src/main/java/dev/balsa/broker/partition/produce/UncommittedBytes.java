@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * is reserved for partitions with nothing uncommitted, so small batches cannot starve a large one.
  */
 public final class UncommittedBytes {
-    public static final long LIMIT_BYTES = 64L << 20;
+
     private static final int RESERVE_DIVISOR = 6;
 
     private final long limitBytes;

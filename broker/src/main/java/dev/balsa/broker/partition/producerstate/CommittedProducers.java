@@ -5,56 +5,50 @@ import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.log.Entry;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The idempotent producer state derived from committed entries, identical on every replica. Does not validate batches;
- * that happens before the append. Evicts by count and by age, measured in entry append times because local clocks would
- * make replicas diverge. A producer with an open transaction is never evicted.
+ * The idempotent producer state derived from committed entries. Does not validate batches; that happens before the
+ * append. A producer is remembered until it expires, however many there are, and never expires while it has an open
+ * transaction. Replicas differ only in when they remove expired rows. Event loop only.
  */
 public final class CommittedProducers {
-    private final int maxProducers;
     private final long expiryMs;
-
-    /** Least recently written first; append times never decrease, so it is also the order of age. */
-    private final LinkedHashMap<Long, ProducerState> producers = new LinkedHashMap<>();
-
-    private final Set<Long> changed = new LinkedHashSet<>();
+    private final ProducerRows rows;
     private CommittedTransactions transactions;
     private long appliedIndex;
     private long lastAppendTimeMs;
     private CompactionState compaction = CompactionState.NONE;
     private boolean isCompactionChanged;
 
-    public CommittedProducers(int maxProducers, long expiryMs, ProducerStateStore.Saved saved) {
-        this.maxProducers = maxProducers;
+    /** @param store reads a saved row by its {@linkplain ProducerRow#key key} */
+    public CommittedProducers(
+            long expiryMs, ProducerStateStore.Saved saved, LongFunction<@Nullable ProducerRow> store) {
         this.expiryMs = expiryMs;
-        this.transactions = new CommittedTransactions(maxProducers, expiryMs, saved);
+        this.rows = new ProducerRows(store);
+        this.transactions = new CommittedTransactions(rows, saved);
         load(saved);
     }
 
-    /** Replaces the state with a snapshot. */
+    /** Replaces the state with one that is stored. */
     public void restore(ProducerStateStore.Saved saved) {
-        producers.clear();
-        changed.clear();
-        transactions = new CommittedTransactions(maxProducers, expiryMs, saved);
+        transactions = new CommittedTransactions(rows, saved);
         load(saved);
     }
 
     private void load(ProducerStateStore.Saved saved) {
         appliedIndex = saved.appliedIndex();
         compaction = saved.compaction();
-        saved.producers().stream()
-                .sorted(Comparator.comparingLong(state -> state.last().index()))
-                .forEach(state -> {
-                    producers.put(state.producerId(), state);
-                    lastAppendTimeMs = state.last().appendTimeMs();
-                });
+        rows.restore(saved);
+        lastAppendTimeMs = saved.producers().stream()
+                .max(Comparator.comparingLong(ProducerState::index))
+                .map(ProducerState::appendTimeMs)
+                .orElse(0L);
     }
 
     public long appliedIndex() {
@@ -66,18 +60,41 @@ public final class CommittedProducers {
         return transactions;
     }
 
-    /** Returns the producer's state, or null if it is unknown or expired. */
-    @Nullable
-    public ProducerState find(long producerId) {
-        ProducerState state = producers.get(producerId);
-        return state == null || (hasExpired(state) && !transactions.isOpen(producerId)) ? null : state;
+    ProducerRows rows() {
+        return rows;
     }
 
+    /** Returns the producer's state, or null if it is unknown or expired. */
+    public @Nullable ProducerState find(long producerId) {
+        return unlessExpired(rows.find(producerId));
+    }
+
+    private @Nullable ProducerState unlessExpired(@Nullable ProducerRow row) {
+        return row instanceof ProducerState state
+                        && (lastAppendTimeMs - state.appendTimeMs() <= expiryMs
+                                || transactions.isOpen(state.producerId()))
+                ? state
+                : null;
+    }
+
+    /** Returns the part of the state that is in the heap. It overrides the rows of the store. */
     ProducerStateStore.Saved snapshot() {
-        return new ProducerStateStore.Saved(
+        return snapshot(List.of());
+    }
+
+    /** Like {@link #snapshot()}, with the current values of further rows. */
+    ProducerStateStore.Saved snapshot(List<Long> moreKeys) {
+        Map<Long, ProducerRow> byKey = new LinkedHashMap<>();
+        Stream.of(
+                        rows.resident().stream(),
+                        transactions.openRows().stream(),
+                        moreKeys.stream().flatMap(key -> Stream.ofNullable(rows.find(key))))
+                .<ProducerRow>flatMap(part -> part)
+                .forEach(row -> byKey.put(row.key(), row));
+        return ProducerStateStore.Saved.of(
                 appliedIndex,
-                List.copyOf(producers.values()),
-                transactions.all(),
+                byKey.values(),
+                rows.hasEvicted() ? Math.max(1, rows.count() - byKey.size()) : 0,
                 transactions.aborted().all(),
                 compaction);
     }
@@ -132,7 +149,8 @@ public final class CommittedProducers {
             return;
         }
         advance(batch.index(), batch.appendTimeMs());
-        ProducerState before = producers.remove(producerId);
+        ProducerRow row = rows.find(producerId);
+        ProducerState before = unlessExpired(row);
         List<WrittenBatch> batches = new ArrayList<>(ProducerState.MAX_BATCHES);
         if (before != null && before.epoch() == epoch) {
             int kept = Math.min(before.batches().size(), ProducerState.MAX_BATCHES - 1);
@@ -140,27 +158,48 @@ public final class CommittedProducers {
                     .subList(before.batches().size() - kept, before.batches().size()));
         }
         batches.add(batch);
-        producers.put(producerId, new ProducerState(producerId, epoch, batches));
-        changed.add(producerId);
+        rows.put(row, new ProducerState(producerId, epoch, batches));
         if (isTransactional) {
             transactions.onBatch(producerId, (short) epoch, batch);
         }
-        evict();
+    }
+
+    /**
+     * Removes those of these rows that were last written before {@code cutoffMs}.
+     *
+     * @param candidates may be outdated
+     */
+    void expire(List<ProducerRow> candidates, long cutoffMs) {
+        for (ProducerRow candidate : candidates) {
+            ProducerRow row = candidate.appendTimeMs() < cutoffMs ? rows.find(candidate.key()) : candidate;
+            if (row == null) {
+                continue;
+            }
+            if (row.appendTimeMs() < cutoffMs && !transactions.isOpen(row.producerId())) {
+                rows.remove(row.key());
+                if (row instanceof TransactionState state) {
+                    transactions.onForgotten(state);
+                }
+            } else {
+                rows.noteRetained(row.appendTimeMs());
+            }
+        }
+    }
+
+    /** The heap of the rows and of the open transactions. */
+    long residentBytes() {
+        return rows.residentBytes() + (long) TransactionState.HEAP_BYTES * transactions.openCount();
     }
 
     boolean hasChanges() {
-        return !changed.isEmpty() || isCompactionChanged;
+        return rows.hasChanges() || isCompactionChanged;
     }
 
     /** Returns and clears the changes since the previous call. */
     ProducerStateStore.Change takeChange() {
         isCompactionChanged = false;
         return new ProducerStateStore.Change(
-                appliedIndex,
-                RowChanges.take(changed, producers::get),
-                transactions.takeChanges(),
-                transactions.aborted().takeChanges(),
-                compaction);
+                appliedIndex, rows.takeChanges(), transactions.aborted().takeChanges(), compaction);
     }
 
     private boolean isNew(long index) {
@@ -170,29 +209,5 @@ public final class CommittedProducers {
     private void advance(long index, long appendTimeMs) {
         appliedIndex = index;
         lastAppendTimeMs = appendTimeMs;
-        transactions.evict(appendTimeMs);
-        evict();
-    }
-
-    private boolean hasExpired(ProducerState state) {
-        return lastAppendTimeMs - state.last().appendTimeMs() > expiryMs;
-    }
-
-    /** Producers with an open transaction do not count toward the limit. */
-    private void evict() {
-        if (producers.isEmpty()) {
-            return;
-        }
-        Iterator<ProducerState> eldestFirst = producers.values().iterator();
-        while (eldestFirst.hasNext()) {
-            ProducerState state = eldestFirst.next();
-            if (producers.size() - transactions.openCount() <= maxProducers && !hasExpired(state)) {
-                return;
-            }
-            if (!transactions.isOpen(state.producerId())) {
-                eldestFirst.remove();
-                changed.add(state.producerId());
-            }
-        }
     }
 }

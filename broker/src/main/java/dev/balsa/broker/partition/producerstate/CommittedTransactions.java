@@ -1,46 +1,34 @@
 package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.broker.metadata.TransactionMarker;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The open and aborted transactions that follow from a partition's committed entries, identical on every replica. A
- * producer without an open transaction is forgotten by count and age, as in {@link CommittedProducers}. Event loop
- * only.
+ * producer without an open transaction expires as in {@link CommittedProducers}. Event loop only.
  */
 public final class CommittedTransactions {
-    private final int maxProducers;
-    private final long expiryMs;
-    /** Producers with an open transaction, by its first offset. */
+    private final ProducerRows rows;
+    /** Producers with an open transaction, by its first offset. They stay here when their rows are evicted. */
     private final LinkedHashMap<Long, TransactionState> open = new LinkedHashMap<>();
-    /** The other producers, by the index of their last marker. */
-    private final LinkedHashMap<Long, TransactionState> idle = new LinkedHashMap<>();
 
-    private final Set<Long> changed = new LinkedHashSet<>();
     private final AbortedTransactions aborted;
     private long forgottenIndex;
 
-    CommittedTransactions(int maxProducers, long expiryMs, ProducerStateStore.Saved saved) {
-        this.maxProducers = maxProducers;
-        this.expiryMs = expiryMs;
+    CommittedTransactions(ProducerRows rows, ProducerStateStore.Saved saved) {
+        this.rows = rows;
         this.aborted = new AbortedTransactions(saved.aborted());
         this.forgottenIndex = saved.appliedIndex();
         saved.transactions().stream()
-                .sorted(Comparator.comparingLong(state ->
-                        state.open() == null ? state.index() : state.open().firstOffset()))
-                .forEach(state -> (state.open() == null ? idle : open).put(state.producerId(), state));
-    }
-
-    /** Whether no producer has any state. */
-    public boolean isEmpty() {
-        return open.isEmpty() && idle.isEmpty();
+                .filter(state -> state.open() != null)
+                .sorted(Comparator.comparingLong(
+                        state -> Objects.requireNonNull(state.open()).firstOffset()))
+                .forEach(state -> open.put(state.producerId(), state));
     }
 
     public TransactionState of(long producerId) {
@@ -75,60 +63,47 @@ public final class CommittedTransactions {
         return forgottenIndex;
     }
 
-    boolean isOpen(long producerId) {
-        return open.containsKey(producerId);
+    public boolean isOpen(long producerId) {
+        return !open.isEmpty() && open.containsKey(producerId);
     }
 
     void onBatch(long producerId, short epoch, WrittenBatch batch) {
         if (!isOpen(producerId)) {
-            open.put(
-                    producerId,
-                    of(producerId).afterBatch(epoch, batch.baseOffset(), batch.index(), batch.appendTimeMs()));
-            idle.remove(producerId);
-            changed.add(producerId);
+            TransactionState before = find(producerId);
+            TransactionState after = Objects.requireNonNullElseGet(before, () -> TransactionState.initial(producerId))
+                    .afterBatch(epoch, batch.baseOffset(), batch.index(), batch.appendTimeMs());
+            open.put(producerId, after);
+            rows.put(before, after);
         }
     }
 
     /** @param endOffset the offset after the last record before the marker */
     void onMarker(TransactionMarker marker, long index, long appendTimeMs, long endOffset) {
         long producerId = marker.producerId();
-        TransactionState before = of(producerId);
+        TransactionState found = find(producerId);
+        TransactionState before = found == null ? TransactionState.initial(producerId) : found;
         TransactionState after = before.afterMarker(marker, index, appendTimeMs);
-        changed.add(producerId);
+        rows.put(found, after);
         if (after.open() != null) {
             open.put(producerId, after);
             return;
         }
         open.remove(producerId);
-        idle.putLast(producerId, after);
         if (before.open() != null && !marker.isCommit()) {
             aborted.add(new AbortedRange(producerId, before.open().firstOffset(), endOffset), stableOffset(endOffset));
         }
-        evict(appendTimeMs);
     }
 
-    /** @param nowMs the append time of the latest entry */
-    void evict(long nowMs) {
-        while (!idle.isEmpty()
-                && (idle.size() > maxProducers
-                        || nowMs - idle.firstEntry().getValue().appendTimeMs() > expiryMs)) {
-            TransactionState eldest = idle.pollFirstEntry().getValue();
-            forgottenIndex = Math.max(forgottenIndex, eldest.index());
-            changed.add(eldest.producerId());
-        }
+    void onForgotten(TransactionState state) {
+        forgottenIndex = Math.max(forgottenIndex, state.index());
     }
 
-    List<TransactionState> all() {
-        return Stream.concat(open.values().stream(), idle.values().stream()).toList();
-    }
-
-    /** Returns and clears the changes since the previous call. */
-    RowChanges<TransactionState> takeChanges() {
-        return RowChanges.take(changed, this::find);
+    Collection<TransactionState> openRows() {
+        return open.values();
     }
 
     private @Nullable TransactionState find(long producerId) {
         TransactionState state = open.get(producerId);
-        return state == null ? idle.get(producerId) : state;
+        return state == null ? (TransactionState) rows.find(ProducerRow.transactionKey(producerId)) : state;
     }
 }

@@ -1,126 +1,181 @@
 package dev.balsa.broker.partition.producerstate;
 
+import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
+import dev.balsa.broker.replication.store.PieceStream;
+import dev.balsa.broker.replication.store.SnapshotSource;
+import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Queue;
 import java.util.function.Function;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Serializes a partition's producer snapshot. Big-endian: version u32, applied index u64, lists, then a CRC32C u32 of
- * all preceding bytes. A list is a count u32, and per element a length u32 and its bytes. Version 1 has a list of
- * {@link ProducerState}. Version 2 adds lists of {@link TransactionState} and {@link AbortedChunk}; it is written only
- * if they have elements. Version 3 adds a list of one {@link CompactionState}; it is written only for a compacted
- * partition.
+ * Serializes a partition's producer snapshot, as a stream. Big-endian: version u32, applied index u64, lists, then a
+ * CRC32C u32 of all preceding bytes. A list is a count u32, and per element a length u32 and its bytes. Version 1 has a
+ * list of {@link ProducerState}. Version 2 adds lists of {@link TransactionState} and {@link AbortedChunk}; it is
+ * written only if they have elements. Version 3 adds a list of one {@link CompactionState}; it is written only for a
+ * compacted partition.
  */
 final class ProducerSnapshotCodec {
     private static final int WITHOUT_TRANSACTIONS = 1;
     private static final int WITHOUT_COMPACTION = 2;
     private static final int VERSION = 3;
-    private static final int FIXED_BYTES = 4 + 8 + 4 + 4;
+
+    /** Returns encoded elements one by one, and null at the end. */
+    @FunctionalInterface
+    interface Cursor {
+        byte @Nullable [] next() throws IOException;
+    }
+
+    /** The elements of a list, which are read once to count them and once to write them. */
+    @FunctionalInterface
+    interface Elements {
+        Cursor open();
+
+        static <T> Elements of(List<T> values, Function<T, byte[]> encoder) {
+            return () -> {
+                Iterator<T> iterator = values.iterator();
+                return () -> iterator.hasNext() ? encoder.apply(iterator.next()) : null;
+            };
+        }
+    }
+
+    /** Receives decoded elements. */
+    @FunctionalInterface
+    interface Visitor<T> {
+        void visit(T element) throws IOException;
+    }
 
     private ProducerSnapshotCodec() {}
 
-    static byte[] encode(ProducerStateStore.Saved state) {
+    /** Encodes a state without evicted rows. */
+    static InputStream encode(Saved state) throws IOException {
+        return encode(
+                state,
+                Elements.of(state.producers(), ProducerState::encode),
+                Elements.of(state.transactions(), TransactionState::encode));
+    }
+
+    /** @param state supplies all but the rows */
+    static InputStream encode(Saved state, Elements producers, Elements transactions) throws IOException {
         boolean hasTransactions =
-                !state.transactions().isEmpty() || !state.aborted().isEmpty();
-        List<List<byte[]>> lists = new ArrayList<>();
-        lists.add(state.producers().stream().map(ProducerState::encode).toList());
+                !state.aborted().isEmpty() || transactions.open().next() != null;
         int version = state.compaction().isCompacted()
                 ? VERSION
                 : hasTransactions ? WITHOUT_COMPACTION : WITHOUT_TRANSACTIONS;
+        Queue<Elements> lists = new ArrayDeque<>(List.of(producers));
         if (version >= WITHOUT_COMPACTION) {
-            lists.add(
-                    state.transactions().stream().map(TransactionState::encode).toList());
-            lists.add(state.aborted().stream().map(AbortedChunk::encode).toList());
+            lists.add(transactions);
+            lists.add(Elements.of(state.aborted(), AbortedChunk::encode));
         }
         if (version == VERSION) {
-            lists.add(List.of(state.compaction().encode()));
+            lists.add(Elements.of(List.of(state.compaction()), CompactionState::encode));
         }
-        int sizeBytes = lists.stream()
-                .flatMap(List::stream)
-                .mapToInt(bytes -> 4 + bytes.length)
-                .sum();
-        ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + 4 * (lists.size() - 1) + sizeBytes)
-                .putInt(version)
-                .putLong(state.appliedIndex());
-        for (List<byte[]> list : lists) {
-            out.putInt(list.size());
-            list.forEach(bytes -> out.putInt(bytes.length).put(bytes));
-        }
-        return out.putInt(checksum(out.array(), out.position())).array();
+        return new Encoder(
+                ByteBuffer.allocate(4 + 8)
+                        .putInt(version)
+                        .putLong(state.appliedIndex())
+                        .array(),
+                lists);
     }
 
-    /** @throws IOException if the snapshot is corrupt or has an unsupported version */
-    static ProducerStateStore.Saved decode(byte[] bytes) throws IOException {
-        if (bytes.length < FIXED_BYTES
-                || ByteBuffer.wrap(bytes).getInt(bytes.length - 4) != checksum(bytes, bytes.length - 4)) {
-            throw new IOException("the producer snapshot is corrupt: " + bytes.length + " bytes");
+    private static final class Encoder extends PieceStream {
+        private final Queue<Elements> lists;
+        private final CRC32C crc = new CRC32C();
+        private byte @Nullable [] header;
+        private Cursor elements = () -> null;
+        private boolean hasChecksum;
+
+        Encoder(byte[] header, Queue<Elements> lists) {
+            this.header = header;
+            this.lists = lists;
         }
-        ByteBuffer in = ByteBuffer.wrap(bytes, 0, bytes.length - 4);
-        int version = in.getInt();
-        if (version < WITHOUT_TRANSACTIONS || version > VERSION) {
-            throw new IOException("the producer snapshot has version " + version + ", but this broker supports "
-                    + VERSION + "; run a newer version");
+
+        @Override
+        protected byte @Nullable [] nextPiece() throws IOException {
+            if (hasChecksum) {
+                return null;
+            }
+            byte[] piece = header == null ? nextOfLists() : header;
+            header = null;
+            if (piece == null) {
+                hasChecksum = true;
+                return ByteBuffer.allocate(4).putInt((int) crc.getValue()).array();
+            }
+            crc.update(piece);
+            return piece;
         }
-        long appliedIndex = in.getLong();
-        ProducerStateStore.Saved state;
-        try {
-            List<ProducerState> producers = list(in, ProducerState::decode);
-            state = version == WITHOUT_TRANSACTIONS
-                    ? new ProducerStateStore.Saved(appliedIndex, producers)
-                    : new ProducerStateStore.Saved(
-                            appliedIndex,
-                            producers,
-                            list(in, TransactionState::decode),
-                            list(in, AbortedChunk::decode),
-                            version == VERSION ? compaction(in) : CompactionState.NONE);
-        } catch (IllegalArgumentException e) {
-            throw new IOException("cannot parse the producer snapshot: " + e.getMessage(), e);
+
+        private byte @Nullable [] nextOfLists() throws IOException {
+            byte[] element = elements.next();
+            if (element != null) {
+                return ByteBuffer.allocate(4 + element.length)
+                        .putInt(element.length)
+                        .put(element)
+                        .array();
+            }
+            Elements list = lists.poll();
+            if (list == null) {
+                return null;
+            }
+            int count = 0;
+            for (Cursor counted = list.open(); counted.next() != null; ) {
+                count++;
+            }
+            elements = list.open();
+            return ByteBuffer.allocate(4).putInt(count).array();
         }
-        if (appliedIndex < 0 || in.hasRemaining()) {
-            throw new IOException("inconsistent producer snapshot: applied index " + appliedIndex + ", "
-                    + in.remaining() + " bytes left over");
-        }
-        return state;
     }
 
-    private static CompactionState compaction(ByteBuffer in) {
-        List<CompactionState> states = list(in, CompactionState::decode);
-        if (states.size() != 1) {
-            throw new IllegalArgumentException(states.size() + " compaction states");
-        }
-        return states.getFirst();
-    }
-
-    /** Whether a snapshot that begins with these bytes has a compaction state. */
-    static boolean isCompacted(byte[] bytes) {
-        return bytes.length >= Integer.BYTES && ByteBuffer.wrap(bytes).getInt() == VERSION;
-    }
-
-    private static <T> List<T> list(ByteBuffer in, Function<byte[], T> decoder) {
-        List<T> list = new ArrayList<>();
-        for (int left = size(in); left > 0; left--) {
-            byte[] element = new byte[size(in)];
-            in.get(element);
-            list.add(decoder.apply(element));
-        }
-        return list;
-    }
-
-    /** Reads a count or length, neither of which can exceed the remaining bytes. */
-    private static int size(ByteBuffer in) {
-        int size = in.remaining() < 4 ? -1 : in.getInt();
-        if (size < 0 || size > in.remaining()) {
-            throw new IllegalArgumentException("a list is truncated");
-        }
-        return size;
-    }
-
-    private static int checksum(byte[] bytes, int length) {
+    /**
+     * Passes the rows to the visitor, and returns the rest of the state. The checksum is verified last.
+     *
+     * @throws IOException if the snapshot is corrupt or has an unsupported version
+     */
+    static Saved decode(SnapshotSource snapshot, Visitor<ProducerRow> rows) throws IOException {
         CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, length);
-        return (int) crc.getValue();
+        try (DataInputStream in = new DataInputStream(new CheckedInputStream(snapshot.open(), crc))) {
+            int version = in.readInt();
+            if (version < WITHOUT_TRANSACTIONS || version > VERSION) {
+                throw new IOException("the producer snapshot has version " + version + ", but this broker supports "
+                        + VERSION + "; run a newer version");
+            }
+            long appliedIndex = in.readLong();
+            List<AbortedChunk> aborted = new ArrayList<>();
+            List<CompactionState> compaction = new ArrayList<>();
+            list(in, bytes -> rows.visit(ProducerState.decode(bytes)));
+            if (version >= WITHOUT_COMPACTION) {
+                list(in, bytes -> rows.visit(TransactionState.decode(bytes)));
+                list(in, bytes -> aborted.add(AbortedChunk.decode(bytes)));
+            }
+            if (version == VERSION) {
+                list(in, bytes -> compaction.add(CompactionState.decode(bytes)));
+            } else {
+                compaction.add(CompactionState.NONE);
+            }
+            int checksum = (int) crc.getValue();
+            if (in.readInt() != checksum || in.read() >= 0 || appliedIndex < 0 || compaction.size() != 1) {
+                throw new IOException("the producer snapshot is corrupt");
+            }
+            return Saved.of(appliedIndex, List.of(), 0, aborted, compaction.getFirst());
+        } catch (EOFException | IllegalArgumentException e) {
+            throw new IOException("the producer snapshot is corrupt: " + e, e);
+        }
+    }
+
+    private static void list(DataInputStream in, Visitor<byte[]> visitor) throws IOException {
+        for (int left = in.readInt(); left > 0; left--) {
+            // Allocates only as much as the stream holds, and rejects a negative length.
+            visitor.visit(in.readNBytes(in.readInt()));
+        }
     }
 }

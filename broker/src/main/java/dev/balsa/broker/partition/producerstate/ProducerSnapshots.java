@@ -1,6 +1,5 @@
 package dev.balsa.broker.partition.producerstate;
 
-import dev.balsa.broker.replication.statemachine.LazySnapshotReader;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.SnapshotChunk;
@@ -38,12 +37,19 @@ public final class ProducerSnapshots implements GroupSnapshots {
     private final Prefix prefix;
     private final CommittedProducers producers;
     private final ProducerStateStore store;
+    private final ProducerStateSaver saver;
     private volatile ProducerStateStore.@Nullable Saved installed;
 
     /** The offset up to which the staged snapshot needs the compacted prefix, or 0. */
     private volatile long stagedPrefixOffset;
 
-    public ProducerSnapshots(RaftGroupId group, CommittedProducers producers, ProducerStateStore store, Prefix prefix) {
+    public ProducerSnapshots(
+            RaftGroupId group,
+            CommittedProducers producers,
+            ProducerStateStore store,
+            ProducerStateSaver saver,
+            Prefix prefix) {
+        this.saver = saver;
         this.prefix = prefix;
         this.group = group;
         this.producers = producers;
@@ -62,20 +68,20 @@ public final class ProducerSnapshots implements GroupSnapshots {
             throw new IOException("the producer state is at index " + appliedIndex + ", but the log starts " + at);
         }
         prefix.prepareToSend(at);
-        ProducerStateStore.Saved state = producers.snapshot();
-        return new LazySnapshotReader(() -> ProducerSnapshotCodec.encode(state));
+        return store.openSnapshot(group, producers.snapshot());
     }
 
     @Override
     public void stage(SnapshotChunk chunk) throws IOException {
         store.stage(group, chunk);
         if (chunk.isLast()) {
-            byte[] staged = store.staged(group, chunk.metadata().id());
-            stagedPrefixOffset = staged == null || !ProducerSnapshotCodec.isCompacted(staged)
+            ProducerStateStore.Saved staged =
+                    store.staged(group, chunk.metadata().id());
+            stagedPrefixOffset = staged == null || !staged.compaction().isCompacted()
                     ? 0
                     : Math.max(
                             AppendState.after(chunk.metadata()).nextOffset(),
-                            ProducerSnapshotCodec.decode(staged).compaction().compactedOffset());
+                            staged.compaction().compactedOffset());
         }
     }
 
@@ -86,8 +92,9 @@ public final class ProducerSnapshots implements GroupSnapshots {
 
     @Override
     public void install(SnapshotMetadata snapshot) throws IOException {
-        byte[] staged = store.staged(group, snapshot.id());
-        ProducerStateStore.Saved state = staged == null ? store.load(group) : ProducerSnapshotCodec.decode(staged);
+        saver.onInstallStarted();
+        ProducerStateStore.Saved staged = store.staged(group, snapshot.id());
+        ProducerStateStore.Saved state = staged == null ? store.load(group) : staged;
         boolean isTooOld = state.appliedIndex() < snapshot.id().index();
         if (isTooOld && staged != null) {
             throw new IOException("the producer snapshot of " + group + " is at index " + state.appliedIndex()
@@ -101,9 +108,9 @@ public final class ProducerSnapshots implements GroupSnapshots {
                     group,
                     snapshot.id().index());
             state = new ProducerStateStore.Saved(snapshot.id().index(), List.of());
-        }
-        if (isTooOld || staged != null) {
             store.replace(group, state);
+        } else if (staged != null) {
+            state = store.install(group, snapshot.id());
         }
         installed = state;
     }

@@ -9,7 +9,7 @@ import java.util.List;
  *
  * @param batches the latest 1 to {@link #MAX_BATCHES} batches of this epoch, oldest first
  */
-public record ProducerState(long producerId, int epoch, List<WrittenBatch> batches) {
+public record ProducerState(long producerId, int epoch, List<WrittenBatch> batches) implements ProducerRow {
     /**
      * A producer may have five requests in flight, with four batches of a partition each; a retry of any of them must
      * be recognised (KAFKA-5494).
@@ -18,6 +18,8 @@ public record ProducerState(long producerId, int epoch, List<WrittenBatch> batch
 
     private static final int BYTES_PER_BATCH = 4 + 4 + 8 + 8 + 8 + 4;
     private static final byte FORMAT_VERSION = 1;
+    private static final int HEAP_BYTES = 160;
+    private static final int HEAP_BYTES_PER_BATCH = 52;
 
     public ProducerState {
         if (batches.isEmpty() || batches.size() > MAX_BATCHES) {
@@ -30,7 +32,23 @@ public record ProducerState(long producerId, int epoch, List<WrittenBatch> batch
         return batches.getLast();
     }
 
+    @Override
+    public long index() {
+        return last().index();
+    }
+
+    @Override
+    public long appendTimeMs() {
+        return last().appendTimeMs();
+    }
+
+    @Override
+    public int sizeBytes() {
+        return HEAP_BYTES + HEAP_BYTES_PER_BATCH * batches.size();
+    }
+
     /** Big-endian: version u8, producer id, epoch i32, count u8, and per batch its components in order. */
+    @Override
     public byte[] encode() {
         ByteBuffer out = ByteBuffer.allocate(1 + 8 + 4 + 1 + batches.size() * BYTES_PER_BATCH);
         out.put(FORMAT_VERSION).putLong(producerId).putInt(epoch).put((byte) batches.size());

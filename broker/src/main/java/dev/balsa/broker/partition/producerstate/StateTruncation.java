@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -11,6 +12,9 @@ import java.util.List;
 public final class StateTruncation {
     private StateTruncation() {}
 
+    /** @param removedKeys the rows of producers whose batches are all lost */
+    public record Result(Saved state, List<Long> removedKeys) {}
+
     /**
      * Removes the lost entries from the state. A transaction that they ended keeps its outcome, so that aborted records
      * stay hidden.
@@ -18,8 +22,17 @@ public final class StateTruncation {
      * @param lastIndex the last entry that is kept
      * @param endOffset the offset after its last record
      */
-    public static Saved truncate(CommittedProducers producers, long lastIndex, long endOffset) {
-        Saved state = producers.snapshot();
+    public static Result truncate(
+            CommittedProducers producers, ProducerStateSaver saver, long lastIndex, long endOffset) throws IOException {
+        Saved state = producers.snapshot(saver.evictedKeysAfter(lastIndex));
+        List<Long> removedKeys = state.producers().stream()
+                .filter(producer -> producer.batches().getFirst().index() > lastIndex)
+                .map(ProducerState::key)
+                .toList();
+        return new Result(truncate(state, lastIndex, endOffset), removedKeys);
+    }
+
+    private static Saved truncate(Saved state, long lastIndex, long endOffset) {
         return new Saved(
                 lastIndex,
                 producers(state.producers(), lastIndex),
@@ -27,13 +40,19 @@ public final class StateTruncation {
                         .map(transaction -> transaction(transaction, lastIndex, endOffset))
                         .toList(),
                 aborted(state.aborted(), endOffset),
-                compaction(state.compaction(), endOffset));
+                compaction(state.compaction(), endOffset),
+                state.evictedRows());
     }
 
     /** Returns the state of an empty log after a compacted prefix, which has neither open nor aborted transactions. */
     public static Saved afterPrefix(long lastIndex, long prefixEndOffset) {
         return new Saved(
-                lastIndex, List.of(), List.of(), List.of(), new CompactionState(prefixEndOffset, 0, prefixEndOffset));
+                lastIndex,
+                List.of(),
+                List.of(),
+                List.of(),
+                new CompactionState(prefixEndOffset, 0, prefixEndOffset),
+                0);
     }
 
     private static List<ProducerState> producers(List<ProducerState> producers, long lastIndex) {

@@ -1,21 +1,31 @@
 package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.broker.replication.statemachine.Checkpoint;
+import dev.balsa.broker.replication.statemachine.LazySnapshotReader;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
+import dev.balsa.broker.replication.store.BatchWriter;
+import dev.balsa.broker.replication.store.RowCursor;
+import dev.balsa.broker.replication.store.SnapshotSource;
 import dev.balsa.broker.replication.store.StagedSnapshot;
 import dev.balsa.broker.replication.store.StateBatch;
 import dev.balsa.broker.replication.store.StateKeys;
+import dev.balsa.broker.replication.store.StateRows;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.replication.store.StateStore.Family;
 import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
+import dev.balsa.raft.runtime.SnapshotReader;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -27,7 +37,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.ToLongFunction;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,8 +53,10 @@ public final class StoredProducers implements ProducerStateStore {
     private static final byte ABORTED = 6;
     private static final byte COMPACTION = 7;
 
-    /** Exceeds the largest possible producer state of a partition. */
-    private static final long MAX_STAGED_BYTES = 64L << 20;
+    /** Most partitions have fewer rows, and then never read the store on their event loop. */
+    private static final int LOADED_ROWS = 16;
+
+    private static final int PAGE_ROWS = 256;
 
     private static final long FULL_RETRY_MS = 500;
 
@@ -72,42 +85,150 @@ public final class StoredProducers implements ProducerStateStore {
 
     @Override
     public Saved load(RaftGroupId group) throws IOException {
-        Saved saved = read(group);
-        Checkpoint<byte[]> snapshot = snapshots.read(group);
-        if (snapshot != null && snapshot.index() > saved.appliedIndex()) {
-            saved = ProducerSnapshotCodec.decode(snapshot.state());
-            store.write(replacement(group, saved));
+        Checkpoint<SnapshotSource> snapshot = snapshots.read(group);
+        if (snapshot != null && snapshot.index() > appliedIndex(group)) {
+            restore(group, snapshot.state());
         }
-        return saved;
+        return read(group);
+    }
+
+    /** Returns -1 if the group has no complete state. */
+    private long appliedIndex(RaftGroupId group) throws IOException {
+        byte[] applied = store.get(Family.PRODUCERS, StateKeys.applied(group));
+        return applied == null ? -1 : ByteBuffer.wrap(applied).getLong();
     }
 
     private Saved read(RaftGroupId group) throws IOException {
-        byte[] applied = store.get(Family.PRODUCERS, StateKeys.applied(group));
-        if (applied == null) {
+        if (appliedIndex(group) < 0) {
             return Saved.NONE;
         }
-        long appliedIndex = ByteBuffer.wrap(applied).getLong();
-
-        return new Saved(
-                appliedIndex,
-                rows(group, PRODUCER, ProducerState::decode),
-                rows(group, TRANSACTION, TransactionState::decode),
-                rows(group, ABORTED, AbortedChunk::decode),
-                rows(group, COMPACTION, CompactionState::decode).stream()
-                        .findFirst()
-                        .orElse(CompactionState.NONE));
+        Saved rest = readWithoutRows(group);
+        List<ProducerRow> loaded = new ArrayList<>();
+        long evicted = 0;
+        for (byte table : new byte[] {PRODUCER, TRANSACTION}) {
+            RowCursor cursor = new RowCursor(store, Family.PRODUCERS, StateKeys.table(group, table));
+            for (StateRows.Row found = cursor.next(); found != null; found = cursor.next()) {
+                ProducerRow row = decodeRow(group, table, found.value());
+                if (loaded.size() < LOADED_ROWS || (row instanceof TransactionState state && state.open() != null)) {
+                    loaded.add(row);
+                } else {
+                    evicted++;
+                }
+            }
+        }
+        return Saved.of(rest.appliedIndex(), loaded, evicted, rest.aborted(), rest.compaction());
     }
 
-    private <T> List<T> rows(RaftGroupId group, byte table, Function<byte[], T> decoder) throws IOException {
-        List<T> rows = new ArrayList<>();
-        store.scan(Family.PRODUCERS, StateKeys.table(group, table), (key, value) -> {
-            try {
-                rows.add(decoder.apply(value));
-            } catch (IllegalArgumentException e) {
-                throw new IOException("the producer state of " + group + " is unreadable: " + e.getMessage(), e);
-            }
-        });
-        return rows;
+    private Saved readWithoutRows(RaftGroupId group) throws IOException {
+        long appliedIndex = appliedIndex(group);
+        List<AbortedChunk> aborted = new ArrayList<>();
+        store.scan(
+                Family.PRODUCERS,
+                StateKeys.table(group, ABORTED),
+                (_, value) -> aborted.add(decode(group, value, AbortedChunk::decode)));
+        byte[] compaction = store.get(Family.PRODUCERS, StateKeys.row(group, COMPACTION, 0));
+        return Saved.of(
+                appliedIndex,
+                List.of(),
+                0,
+                aborted,
+                compaction == null ? CompactionState.NONE : decode(group, compaction, CompactionState::decode));
+    }
+
+    @Override
+    public @Nullable ProducerRow find(RaftGroupId group, long key) {
+        try {
+            byte[] value = store.get(Family.PRODUCERS, key(group, key));
+            return value == null ? null : decodeRow(group, table(key), value);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public List<ProducerRow> rows(RaftGroupId group, @Nullable ProducerRow last) throws IOException {
+        byte table = last == null ? PRODUCER : table(last.key());
+        List<ProducerRow> page = page(
+                group, table, last == null ? StateKeys.table(group, table) : StateKeys.next(key(group, last.key())));
+        return page.isEmpty() && table == PRODUCER
+                ? page(group, TRANSACTION, StateKeys.table(group, TRANSACTION))
+                : page;
+    }
+
+    private List<ProducerRow> page(RaftGroupId group, byte table, byte[] from) throws IOException {
+        List<ProducerRow> page = new ArrayList<>();
+        for (StateRows.Row row :
+                store.range(Family.PRODUCERS, from, StateKeys.after(StateKeys.table(group, table)), PAGE_ROWS)) {
+            page.add(decodeRow(group, table, row.value()));
+        }
+        return page;
+    }
+
+    private static byte table(long rowKey) {
+        return rowKey < 0 ? TRANSACTION : PRODUCER;
+    }
+
+    private static byte[] key(RaftGroupId group, long rowKey) {
+        return StateKeys.row(group, table(rowKey), rowKey < 0 ? ProducerRow.transactionKey(rowKey) : rowKey);
+    }
+
+    private static ProducerRow decodeRow(RaftGroupId group, byte table, byte[] value) throws IOException {
+        return table == PRODUCER
+                ? decode(group, value, ProducerState::decode)
+                : decode(group, value, TransactionState::decode);
+    }
+
+    private static <T> T decode(RaftGroupId group, byte[] value, Function<byte[], T> decoder) throws IOException {
+        try {
+            return decoder.apply(value);
+        } catch (IllegalArgumentException e) {
+            throw new IOException("the producer state of " + group + " is unreadable: " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public SnapshotReader openSnapshot(RaftGroupId group, Saved resident) throws IOException {
+        if (resident.evictedRows() == 0) {
+            return new LazySnapshotReader(() -> ProducerSnapshotCodec.encode(resident), () -> {});
+        }
+        StateStore.View view = store.view(Family.PRODUCERS, StateKeys.group(group));
+        return new LazySnapshotReader(() -> encode(view, group, resident, StoredProducers::hasEnded), view::close);
+    }
+
+    /** Every open transaction is in the heap. A saved one that is not has ended and expired, and awaits its removal. */
+    private static boolean hasEnded(byte[] transaction) {
+        return TransactionState.decode(transaction).open() == null;
+    }
+
+    private static InputStream encode(
+            StateRows rows, RaftGroupId group, Saved resident, Predicate<byte[]> includesTransaction)
+            throws IOException {
+        return ProducerSnapshotCodec.encode(
+                resident,
+                merge(rows, StateKeys.table(group, PRODUCER), resident.producers(), _ -> true),
+                merge(rows, StateKeys.table(group, TRANSACTION), resident.transactions(), includesTransaction));
+    }
+
+    /** Returns the rows in the heap, then the saved rows of all other producers. */
+    private static ProducerSnapshotCodec.Elements merge(
+            StateRows rows, byte[] table, List<? extends ProducerRow> resident, Predicate<byte[]> includes) {
+        Set<Long> residentIds = resident.stream().map(ProducerRow::producerId).collect(Collectors.toSet());
+        return () -> {
+            Iterator<? extends ProducerRow> first = resident.iterator();
+            RowCursor saved = new RowCursor(rows, Family.PRODUCERS, table);
+            return () -> {
+                if (first.hasNext()) {
+                    return first.next().encode();
+                }
+                StateRows.Row row = saved.next();
+                while (row != null
+                        && (residentIds.contains(ByteBuffer.wrap(row.key()).getLong(table.length))
+                                || !includes.test(row.value()))) {
+                    row = saved.next();
+                }
+                return row == null ? null : row.value();
+            };
+        };
     }
 
     @Override
@@ -138,9 +259,15 @@ public final class StoredProducers implements ProducerStateStore {
     }
 
     private static StateBatch add(StateBatch batch, RaftGroupId group, Change change) {
-        add(batch, group, PRODUCER, change.producers(), ProducerState::producerId, ProducerState::encode);
-        add(batch, group, TRANSACTION, change.transactions(), TransactionState::producerId, TransactionState::encode);
-        add(batch, group, ABORTED, change.aborted(), AbortedChunk::key, AbortedChunk::encode);
+        change.rows().written().forEach(row -> batch.put(Family.PRODUCERS, key(group, row.key()), row.encode()));
+        change.rows().removed().forEach(key -> batch.delete(Family.PRODUCERS, key(group, key)));
+        change.aborted()
+                .written()
+                .forEach(chunk ->
+                        batch.put(Family.PRODUCERS, StateKeys.row(group, ABORTED, chunk.key()), chunk.encode()));
+        change.aborted()
+                .removed()
+                .forEach(key -> batch.delete(Family.PRODUCERS, StateKeys.row(group, ABORTED, (long) key)));
         if (change.compaction().isCompacted()) {
             batch.put(
                     Family.PRODUCERS,
@@ -148,21 +275,6 @@ public final class StoredProducers implements ProducerStateStore {
                     change.compaction().encode());
         }
         return batch.put(Family.PRODUCERS, StateKeys.applied(group), StateKeys.value(change.appliedIndex()));
-    }
-
-    private static <T> void add(
-            StateBatch batch,
-            RaftGroupId group,
-            byte table,
-            RowChanges<T> rows,
-            ToLongFunction<T> keyOf,
-            Function<T, byte[]> encoder) {
-        for (T row : rows.written()) {
-            batch.put(Family.PRODUCERS, StateKeys.row(group, table, keyOf.applyAsLong(row)), encoder.apply(row));
-        }
-        for (long key : rows.removed()) {
-            batch.delete(Family.PRODUCERS, StateKeys.row(group, table, key));
-        }
     }
 
     @Override
@@ -183,17 +295,18 @@ public final class StoredProducers implements ProducerStateStore {
         for (RaftGroupId group : snapshotsDue) {
             inBackground("the producer snapshot of " + group + " cannot be written", () -> {
                 snapshotsDue.remove(group);
-                Saved saved = read(group);
-                if (saved.appliedIndex() > snapshots.index(group)) {
-                    writeSnapshot(group, saved);
+                if (appliedIndex(group) > snapshots.index(group)) {
+                    writeSnapshot(group);
                 }
             });
         }
         writer.execute(() -> isSnapshotting.set(false));
     }
 
-    private void writeSnapshot(RaftGroupId group, Saved state) throws IOException {
-        snapshots.write(group, state.appliedIndex(), ProducerSnapshotCodec.encode(state));
+    /** Runs on the writer, so the rows do not change while they are read. */
+    private void writeSnapshot(RaftGroupId group) throws IOException {
+        Saved rest = readWithoutRows(group);
+        snapshots.write(group, rest.appliedIndex(), () -> encode(store, group, rest, _ -> true));
     }
 
     /** Flushes the whole state database, which shortens the replay after a crash. Never blocks. */
@@ -216,27 +329,49 @@ public final class StoredProducers implements ProducerStateStore {
 
     @Override
     public void stage(RaftGroupId group, SnapshotChunk chunk) throws IOException {
-        if (chunk.end() > MAX_STAGED_BYTES) {
-            throw new IOException("the producer state of " + group + " has over " + MAX_STAGED_BYTES + " bytes");
-        }
+
         staging(group).stage(chunk);
     }
 
     @Override
-    public byte @Nullable [] staged(RaftGroupId group, EntryId snapshot) throws IOException {
-        return staging(group).read(snapshot);
+    public @Nullable Saved staged(RaftGroupId group, EntryId snapshot) throws IOException {
+        SnapshotSource staged = staging(group).read(snapshot);
+        return staged == null ? null : ProducerSnapshotCodec.decode(staged, _ -> {});
+    }
+
+    @Override
+    public Saved install(RaftGroupId group, EntryId snapshot) throws IOException {
+        Saved rest = Objects.requireNonNull(staged(group, snapshot), "no snapshot is staged");
+        SnapshotSource staged = Objects.requireNonNull(staging(group).read(snapshot));
+        runOnWriter(() -> {
+            // First, because an interrupted restore is repeated from the file.
+            snapshots.write(group, rest.appliedIndex(), staged);
+            restore(group, staged);
+            finishReplacement(group, rest.appliedIndex());
+        });
+        return read(group);
+    }
+
+    /** Removes the applied index first and writes it last, so that a partly written state is never loaded. */
+    private void restore(RaftGroupId group, SnapshotSource snapshot) throws IOException {
+        BatchWriter rows = new BatchWriter(store);
+        clear(rows.batch(), group, PRODUCER, TRANSACTION, ABORTED, COMPACTION)
+                .delete(Family.PRODUCERS, StateKeys.applied(group));
+        Saved rest = ProducerSnapshotCodec.decode(
+                snapshot, row -> rows.put(Family.PRODUCERS, key(group, row.key()), row.encode()));
+        store.write(add(rows.batch(), group, rest.asChange()));
     }
 
     @Override
     public void replace(RaftGroupId group, Saved state) throws IOException {
-        runOnWriter(() -> writeReplacement(group, state));
+        runOnWriter(() -> writeReplacement(group, state, List.of()));
     }
 
     @Override
-    public void replaceLater(RaftGroupId group, Saved state, Runnable whenDurable) {
+    public void replaceLater(RaftGroupId group, Saved state, List<Long> removedKeys, Runnable whenDurable) {
         writer.execute(() -> {
             try {
-                writeReplacement(group, state);
+                writeReplacement(group, state, removedKeys);
             } catch (IOException e) {
                 failed.accept("producer state cannot be written: " + e.getMessage());
                 return;
@@ -245,22 +380,31 @@ public final class StoredProducers implements ProducerStateStore {
         });
     }
 
-    private void writeReplacement(RaftGroupId group, Saved state) throws IOException {
-        writeSnapshot(group, state);
-        StateBatch batch = replacement(group, state);
+    private void writeReplacement(RaftGroupId group, Saved state, List<Long> removedKeys) throws IOException {
+        StateBatch batch = clear(new StateBatch(), group, ABORTED, COMPACTION);
+        if (state.evictedRows() == 0) {
+            clear(batch, group, PRODUCER, TRANSACTION);
+        }
+        removedKeys.forEach(key -> batch.delete(Family.PRODUCERS, key(group, key)));
+        store.write(add(batch, group, state.asChange()));
+        writeSnapshot(group);
+        finishReplacement(group, state.appliedIndex());
+    }
+
+    private void finishReplacement(RaftGroupId group, long appliedIndex) throws IOException {
+        StateBatch batch = new StateBatch();
         staging(group).discard(batch);
         store.write(batch);
         store.flush();
-        replaced.put(group, state.appliedIndex());
+        replaced.put(group, appliedIndex);
     }
 
-    private static StateBatch replacement(RaftGroupId group, Saved state) {
-        StateBatch batch = new StateBatch();
-        for (byte table : new byte[] {PRODUCER, TRANSACTION, ABORTED, COMPACTION}) {
+    private static StateBatch clear(StateBatch batch, RaftGroupId group, byte... tables) {
+        for (byte table : tables) {
             byte[] all = StateKeys.table(group, table);
             batch.deleteRange(Family.PRODUCERS, all, StateKeys.after(all));
         }
-        return add(batch, group, state.asChange());
+        return batch;
     }
 
     private StagedSnapshot staging(RaftGroupId group) {

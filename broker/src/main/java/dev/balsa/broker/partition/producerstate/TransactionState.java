@@ -18,7 +18,10 @@ public record TransactionState(
         short endedEpoch,
         long endedNumber,
         long index,
-        long appendTimeMs) {
+        long appendTimeMs)
+        implements ProducerRow {
+    static final int HEAP_BYTES = 208;
+
     private static final byte FORMAT_VERSION = 1;
     private static final int BYTES = 1 + 8 + 2 + 8 + 8 + 2 + 8 + 8 + 8;
     private static final short NO_EPOCH = -1;
@@ -60,10 +63,16 @@ public record TransactionState(
                 entryTimeMs);
     }
 
+    @Override
+    public int sizeBytes() {
+        return HEAP_BYTES;
+    }
+
     /**
      * Big-endian: version u8, producer id, then the open transaction's epoch i16 (-1 for none), first offset and start
      * time, then the other components in order.
      */
+    @Override
     public byte[] encode() {
         return ByteBuffer.allocate(BYTES)
                 .put(FORMAT_VERSION)

@@ -17,6 +17,8 @@ import java.util.function.Supplier;
 
 /** Derives retention policies from the topic configurations in the local metadata image. Thread-safe. */
 public final class TopicPolicies {
+    private static final long MIN_SEGMENT_BYTES = 1 << 20;
+
     private final MetadataSource metadata;
     private final TopicDefaults defaults;
     private final RetentionPolicy stateLogPolicy;
@@ -48,12 +50,21 @@ public final class TopicPolicies {
 
     private RetentionPolicy policy(Map<String, String> configs) {
         CleanupPolicy cleanup = defaults.cleanupPolicy(configs);
+        long retentionBytes =
+                cleanup.deletes() ? defaults.valueOf(TopicOption.RETENTION_BYTES, configs) : RetentionPolicy.UNLIMITED;
         return new RetentionPolicy(
                 cleanup.deletes() ? defaults.valueOf(TopicOption.RETENTION_MS, configs) : RetentionPolicy.UNLIMITED,
-                cleanup.deletes() ? defaults.valueOf(TopicOption.RETENTION_BYTES, configs) : RetentionPolicy.UNLIMITED,
-                defaults.valueOf(TopicOption.SEGMENT_BYTES, configs),
+                retentionBytes,
+                segmentBytes(defaults.valueOf(TopicOption.SEGMENT_BYTES, configs), retentionBytes),
                 defaults.valueOf(TopicOption.SEGMENT_MS, configs),
                 cleanup.compacts() ? compaction(configs) : null);
+    }
+
+    /** Retention deletes whole segments, so a limit below the segment size needs smaller ones. */
+    private static long segmentBytes(long configuredBytes, long retentionBytes) {
+        return retentionBytes == RetentionPolicy.UNLIMITED || retentionBytes >= configuredBytes
+                ? configuredBytes
+                : Math.min(configuredBytes, Math.max(MIN_SEGMENT_BYTES, retentionBytes / 2));
     }
 
     private CompactionPolicy compaction(Map<String, String> configs) {

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +72,17 @@ final class CommandPipeline<S, C extends Request<?>, R> {
 
     S latestState() {
         return inFlight.isEmpty() ? applied.get().state() : inFlight.getLast().state();
+    }
+
+    /** Applies an eviction to the uncommitted states, from which later states derive. */
+    void evict(UnaryOperator<S> eviction) {
+        for (int left = inFlight.size(); left > 0; left--) {
+            InFlight<S, R> entry = inFlight.remove();
+            inFlight.add(new InFlight<>(entry.index(), entry.batch(), eviction.apply(entry.state())));
+        }
+        if (proposing != null) {
+            proposing = new Proposing<>(proposing.batch(), eviction.apply(proposing.state()), proposing.responses());
+        }
     }
 
     void submit(C command) {

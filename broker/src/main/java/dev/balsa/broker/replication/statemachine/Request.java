@@ -1,7 +1,9 @@
 package dev.balsa.broker.replication.statemachine;
 
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.Rejections;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A command or read that awaits its response. Only {@link #reply} may be used off the event loop after submission.
@@ -16,6 +18,7 @@ public class Request<V> {
     private final long deadlineNanos;
     private final CompletableFuture<V> reply = new CompletableFuture<>();
     private Runnable onRelease = () -> {};
+    private @Nullable Rejections rejections;
 
     /**
      * @param sizeBytes heap that the request retains; 0 exempts it from event loop backpressure
@@ -34,7 +37,15 @@ public class Request<V> {
     /** Sends an error response, unless the request is already complete. */
     public final void fail(Failure failure) {
         release();
+        if (rejections != null && !reply.isDone()) {
+            rejections.count(failure);
+        }
         reply.completeExceptionally(failure.toException());
+    }
+
+    /** Counts this request if a limit rejects it. Call it before the submission. */
+    public final void countRejection(Rejections counter) {
+        rejections = counter;
     }
 
     final int sizeBytes() {

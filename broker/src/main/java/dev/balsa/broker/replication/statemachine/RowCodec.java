@@ -1,54 +1,87 @@
 package dev.balsa.broker.replication.statemachine;
 
+import dev.balsa.broker.replication.store.PieceStream;
+import dev.balsa.broker.replication.store.RowCursor;
+import dev.balsa.broker.replication.store.SnapshotSource;
+import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
+import dev.balsa.broker.replication.store.StateStore;
+import dev.balsa.broker.replication.store.StateStore.Family;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A group's rows as bytes, to be carried to another replica: the format's version, then row after row the length and
- * the bytes of the key, without the group it begins with, and of the value. Big-endian.
+ * Encodes a group's rows as a snapshot. Big-endian: the format version (1 byte), then for each row the key without the
+ * group's prefix and the value, each preceded by its length (4 bytes).
  */
 final class RowCodec {
     static final byte VERSION = 1;
 
     private RowCodec() {}
 
-    /** @param groupBytes how many bytes of the key name the group */
-    static byte[] encode(byte[] key, int groupBytes, byte[] value) {
-        int keyBytes = key.length - groupBytes;
-        return ByteBuffer.allocate(Integer.BYTES + keyBytes + Integer.BYTES + value.length)
+    /** Returns the rows with the group's prefix. Closing the stream closes the view. */
+    static InputStream encode(StateStore.View view, byte[] group) {
+        RowCursor cursor = new RowCursor(view, Family.META, group);
+        return new PieceStream() {
+            private boolean hasVersion;
+
+            @Override
+            protected byte @Nullable [] nextPiece() throws IOException {
+                if (!hasVersion) {
+                    hasVersion = true;
+                    return new byte[] {VERSION};
+                }
+                StateRows.Row row = cursor.next();
+                return row == null ? null : encode(row, group.length);
+            }
+
+            @Override
+            public void close() {
+                view.close();
+            }
+        };
+    }
+
+    private static byte[] encode(StateRows.Row row, int groupBytes) {
+        int keyBytes = row.key().length - groupBytes;
+        return ByteBuffer.allocate(Integer.BYTES + keyBytes + Integer.BYTES + row.value().length)
                 .putInt(keyBytes)
-                .put(key, groupBytes, keyBytes)
-                .putInt(value.length)
-                .put(value)
+                .put(row.key(), groupBytes, keyBytes)
+                .putInt(row.value().length)
+                .put(row.value())
                 .array();
     }
 
     /**
      * @param group precedes every key
-     * @throws IOException if these are not the bytes of rows
+     * @throws IOException if the snapshot is malformed
      */
-    static void decode(ByteBuffer bytes, byte[] group, StateRows.Visitor visitor) throws IOException {
-        if (!bytes.hasRemaining() || bytes.get() != VERSION) {
-            throw new IOException(
-                    "the state that another replica sent has an unknown format; run the same version everywhere");
-        }
-        while (bytes.hasRemaining()) {
-            byte[] end = field(bytes);
-            byte[] key = Arrays.copyOf(group, group.length + end.length);
-            System.arraycopy(end, 0, key, group.length, end.length);
-            visitor.visit(key, field(bytes));
+    static void decode(SnapshotSource snapshot, byte[] group, StateRows.Visitor visitor) throws IOException {
+        try (InputStream in = snapshot.open()) {
+            if (in.read() != VERSION) {
+                throw new IOException(
+                        "the state that another replica sent has an unknown format; run the same version everywhere");
+            }
+            for (byte[] length = in.readNBytes(Integer.BYTES);
+                    length.length > 0;
+                    length = in.readNBytes(Integer.BYTES)) {
+                byte[] key = StateKeys.concat(group, field(in, length));
+                visitor.visit(key, field(in, in.readNBytes(Integer.BYTES)));
+            }
         }
     }
 
-    private static byte[] field(ByteBuffer bytes) throws IOException {
-        int length = bytes.remaining() < Integer.BYTES ? -1 : bytes.getInt();
-        if (length < 0 || length > bytes.remaining()) {
-            throw new IOException("the state that another replica sent is cut off or not one");
+    private static byte[] field(InputStream in, byte[] encodedLength) throws IOException {
+        int length = encodedLength.length < Integer.BYTES
+                ? -1
+                : ByteBuffer.wrap(encodedLength).getInt();
+        // Allocates only as much as the stream holds.
+        byte[] field = in.readNBytes(Math.max(0, length));
+        if (field.length != length) {
+            throw new IOException("the state that another replica sent is truncated or malformed");
         }
-        byte[] field = new byte[length];
-        bytes.get(field);
         return field;
     }
 }

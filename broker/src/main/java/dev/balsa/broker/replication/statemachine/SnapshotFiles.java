@@ -1,17 +1,22 @@
 package dev.balsa.broker.replication.statemachine;
 
+import dev.balsa.broker.replication.store.PieceStream;
+import dev.balsa.broker.replication.store.SnapshotSource;
+import dev.balsa.log.io.DiskFull;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,20 +57,19 @@ public final class SnapshotFiles {
     }
 
     /** Returns the group's snapshot, or null if the file is missing or corrupt. */
-    public @Nullable Checkpoint<byte[]> read(RaftGroupId group) throws IOException {
+    public @Nullable Checkpoint<SnapshotSource> read(RaftGroupId group) throws IOException {
         Path path = path(group);
         if (!files.exists(path)) {
             return null;
         }
-        byte[] bytes;
-        try (FileHandle file = files.open(path)) {
-            bytes = new byte[Math.toIntExact(file.size())];
-            for (int at = 0; at < bytes.length; at += IO_BYTES) {
-                file.read(chunk(bytes, at), at);
-            }
+        ByteBuffer header;
+        CRC32C crc = new CRC32C();
+        try (InputStream in = open(path, 0)) {
+            header = ByteBuffer.wrap(in.readNBytes(HEADER_BYTES));
+            crc.update(header.duplicate().position(Math.min(Integer.BYTES, header.limit())));
+            new CheckedInputStream(in, crc).transferTo(OutputStream.nullOutputStream());
         }
-        ByteBuffer header = ByteBuffer.wrap(bytes);
-        if (bytes.length < HEADER_BYTES || header.getInt() != checksum(bytes)) {
+        if (header.limit() < HEADER_BYTES || header.getInt() != (int) crc.getValue()) {
             LOG.warn("Ignoring corrupt snapshot {}: CRC mismatch", path);
             return null;
         }
@@ -83,30 +87,63 @@ public final class SnapshotFiles {
         }
         long index = header.getLong();
         indexes.put(group, index);
-        return new Checkpoint<>(index, Arrays.copyOfRange(bytes, HEADER_BYTES, bytes.length));
+        return new Checkpoint<>(index, () -> open(path, HEADER_BYTES));
+    }
+
+    private InputStream open(Path path, long start) throws IOException {
+        FileHandle file = files.open(path);
+        return new PieceStream() {
+            private long position = start;
+
+            @Override
+            protected byte @Nullable [] nextPiece() throws IOException {
+                byte[] piece = new byte[Math.clamp(file.size() - position, 0, IO_BYTES)];
+                if (piece.length == 0) {
+                    return null;
+                }
+                file.read(ByteBuffer.wrap(piece), position);
+                position += piece.length;
+                return piece;
+            }
+
+            @Override
+            public void close() throws IOException {
+                file.close();
+            }
+        };
     }
 
     /** Replaces the group's snapshot atomically and durably. */
-    public void write(RaftGroupId group, long index, byte[] payload) throws IOException {
-        byte[] bytes = new byte[HEADER_BYTES + payload.length];
-        ByteBuffer.wrap(bytes)
-                .putInt(0)
-                .putInt(VERSION)
-                .putLong(group.value())
-                .putLong(index)
-                .put(payload);
-        ByteBuffer.wrap(bytes).putInt(checksum(bytes));
+    public void write(RaftGroupId group, long index, SnapshotSource payload) throws IOException {
         if (indexes.isEmpty() || !files.exists(directory)) {
             files.createDirectories(directory);
             files.syncDirectory(Objects.requireNonNull(directory.getParent()));
         }
         Path temporary = temporary(group);
         files.delete(temporary);
-        try (FileHandle file = files.create(temporary)) {
-            for (int at = 0; at < bytes.length; at += IO_BYTES) {
-                file.write(chunk(bytes, at), at);
+        try (InputStream in = payload.open();
+                FileHandle file = files.create(temporary)) {
+            ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES)
+                    .putInt(0)
+                    .putInt(VERSION)
+                    .putLong(group.value())
+                    .putLong(index);
+            CRC32C crc = new CRC32C();
+            crc.update(header.array(), Integer.BYTES, HEADER_BYTES - Integer.BYTES);
+            long position = HEADER_BYTES;
+            for (byte[] piece = in.readNBytes(IO_BYTES); piece.length > 0; piece = in.readNBytes(IO_BYTES)) {
+                crc.update(piece);
+                file.write(ByteBuffer.wrap(piece), position);
+                position += piece.length;
             }
+            file.write(header.putInt(0, (int) crc.getValue()).flip(), 0);
             file.force();
+        } catch (IOException e) {
+            if (DiskFull.isCauseOf(e)) {
+                // The partial file would keep the space that other writes need.
+                files.delete(temporary);
+            }
+            throw e;
         }
         files.rename(temporary, path(group));
         files.syncDirectory(directory);
@@ -126,15 +163,5 @@ public final class SnapshotFiles {
 
     private Path temporary(RaftGroupId group) {
         return directory.resolve(group.value() + ".tmp");
-    }
-
-    private static ByteBuffer chunk(byte[] bytes, int at) {
-        return ByteBuffer.wrap(bytes, at, Math.min(IO_BYTES, bytes.length - at)).slice();
-    }
-
-    private static int checksum(byte[] bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, Integer.BYTES, bytes.length - Integer.BYTES);
-        return (int) crc.getValue();
     }
 }

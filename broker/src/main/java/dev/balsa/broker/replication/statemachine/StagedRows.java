@@ -1,11 +1,10 @@
 package dev.balsa.broker.replication.statemachine;
 
-import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
+import dev.balsa.broker.replication.store.StateRows.Row;
 import dev.balsa.broker.replication.store.StateStore.Family;
-import java.io.IOException;
 import java.util.Arrays;
-import java.util.Map;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -29,12 +28,12 @@ final class StagedRows implements StateRows {
     }
 
     @Override
-    public void scan(Family requested, byte[] prefix, Visitor visitor) throws IOException {
-        if (requested == family) {
-            for (Map.Entry<byte[], byte[]> row :
-                    rows.subMap(prefix, StateKeys.after(prefix)).entrySet()) {
-                visitor.visit(row.getKey(), row.getValue());
-            }
-        }
+    public List<Row> range(Family requested, byte[] from, byte[] to, int limit) {
+        return requested != family
+                ? List.of()
+                : rows.subMap(from, to).entrySet().stream()
+                        .limit(limit)
+                        .map(row -> new Row(row.getKey(), row.getValue()))
+                        .toList();
     }
 }

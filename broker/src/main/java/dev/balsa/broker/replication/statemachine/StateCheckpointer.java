@@ -1,18 +1,23 @@
 package dev.balsa.broker.replication.statemachine;
 
 import dev.balsa.broker.replication.retention.DerivedState;
+import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.log.SnapshotChunk;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.SnapshotReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Saves the applied state on a worker thread, so that a stalled disk never delays the event loop. One write is pending
@@ -28,6 +33,8 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
     private final Consumer<String> onFailure;
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final AtomicBoolean isSnapshotDue = new AtomicBoolean();
+    /** In the order of their indexes. */
+    private final Queue<Transfer> transfers = new ConcurrentLinkedQueue<>();
 
     // Event loop only.
     private long nowNanos;
@@ -58,7 +65,7 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
     private void write() {
         isScheduled.set(false);
         try {
-            store.save(applied.get());
+            save();
             if (isSnapshotDue.getAndSet(false)) {
                 store.writeSnapshot();
             }
@@ -69,6 +76,58 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
             }
         } catch (RuntimeException e) {
             onFailure.accept(e.toString());
+        }
+    }
+
+    /** Saves the applied state, after the states that transfers are waiting for. */
+    private void save() throws IOException {
+        synchronized (store) {
+            // Read first: the transfers of all earlier states are then in the queue.
+            Checkpoint<S> next = applied.get();
+            for (Transfer transfer = transfers.peek(); transfer != null; transfer = transfers.peek()) {
+                store.save(transfer.state);
+                if (store.checkpoint().index() == transfer.state.index()) {
+                    transfer.attach(store.view());
+                }
+                transfers.remove(transfer);
+            }
+            store.save(next);
+        }
+    }
+
+    /** An outgoing snapshot. It is read from the rows, at the moment when the checkpoint passes its index. */
+    private final class Transfer {
+        private final Checkpoint<S> state;
+        private StateStore.@Nullable View view;
+        private boolean isClosed;
+
+        Transfer(Checkpoint<S> state) {
+            this.state = state;
+        }
+
+        synchronized void attach(StateStore.View rows) {
+            view = rows;
+            if (isClosed) {
+                rows.close();
+            }
+        }
+
+        InputStream open() throws IOException {
+            save();
+            synchronized (this) {
+                if (view == null) {
+                    throw new IOException("another snapshot has replaced the state at index " + state.index());
+                }
+                return store.encode(view);
+            }
+        }
+
+        synchronized void close() {
+            isClosed = true;
+            transfers.remove(this);
+            if (view != null) {
+                view.close();
+            }
         }
     }
 
@@ -92,7 +151,9 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
             throw new IOException("the state is at index " + current.index() + ", not "
                     + at.id().index());
         }
-        return new LazySnapshotReader(() -> store.encode(current));
+        Transfer transfer = new Transfer(current);
+        transfers.add(transfer);
+        return new LazySnapshotReader(transfer::open, transfer::close);
     }
 
     @Override
@@ -103,7 +164,7 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
     @Override
     public void install(SnapshotMetadata snapshot) throws IOException {
         // Replica tasks are derived from the difference between the last applied state and the snapshot.
-        store.save(applied.get());
+        save();
         store.install(snapshot.id());
     }
 }

@@ -18,11 +18,13 @@ import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -181,6 +183,11 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
         return isMember;
     }
 
+    /** Makes reads that still use this stopped replica's rows fail, because the rows may be deleted. Thread-safe. */
+    public void close() {
+        store.close();
+    }
+
     private void refreshConfiguration() {
         status = group.status();
         isMember = status.configuration().isMember(status.self());
@@ -248,7 +255,7 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
             }
             try {
                 apply(entry);
-            } catch (IOException | IllegalStateException e) {
+            } catch (IOException | UncheckedIOException | IllegalStateException e) {
                 fail("entry " + entry.id() + " of " + group.id() + " cannot be applied: " + e.getMessage());
             }
         }
@@ -312,6 +319,17 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
         reassignment.tick(nowNanos);
         checkpointer.tick(nowNanos);
         retention.tick(nowNanos);
+        evict();
+    }
+
+    private void evict() {
+        UnaryOperator<S> eviction = store.eviction(state());
+        if (eviction != null) {
+            applied = new Checkpoint<>(applied.index(), eviction.apply(state()));
+            if (pipeline != null) {
+                pipeline.evict(eviction);
+            }
+        }
     }
 
     @Override

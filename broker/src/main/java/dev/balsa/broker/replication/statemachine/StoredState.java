@@ -1,5 +1,6 @@
 package dev.balsa.broker.replication.statemachine;
 
+import dev.balsa.broker.replication.store.SnapshotSource;
 import dev.balsa.broker.replication.store.StagedSnapshot;
 import dev.balsa.broker.replication.store.StateBatch;
 import dev.balsa.broker.replication.store.StateKeys;
@@ -10,9 +11,10 @@ import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +25,6 @@ import org.slf4j.LoggerFactory;
  */
 public abstract class StoredState<S> {
     private static final Logger LOG = LoggerFactory.getLogger(StoredState.class);
-
     // Key prefixes of an incoming snapshot in Family.LOCAL.
     private static final byte STAGED_CHUNKS = 2;
     private static final byte STAGED_COMPLETE = 3;
@@ -53,7 +54,7 @@ public abstract class StoredState<S> {
         this.saved = new Checkpoint<>(0, empty);
     }
 
-    /** Writes at least the rows in which the two states differ. */
+    /** Writes at least the rows in which the two states differ. The stored rows are those of {@code before}. */
     protected abstract void diff(S before, S after, RowWriter rows);
 
     /** Decodes the state at {@code index} from its rows in {@link Family#META}. */
@@ -74,11 +75,17 @@ public abstract class StoredState<S> {
 
     /** Loads the state, from the snapshot file if the database has lost it or holds an older one. */
     public final synchronized S load() throws IOException {
-        saved = readCheckpoint(store);
-        Checkpoint<byte[]> snapshot = snapshots.read(group);
-        if (snapshot != null && snapshot.index() > saved.index()) {
+        long index = appliedIndex(store);
+        if (index == 0
+                && !store.range(Family.META, prefix, StateKeys.after(prefix), 1).isEmpty()) {
+            // A restore was interrupted.
+            store.write(clear(new StateBatch()));
+        }
+        saved = new Checkpoint<>(index, index == 0 ? initial() : read(store, index));
+        Checkpoint<SnapshotSource> snapshot = snapshots.read(group);
+        if (snapshot != null && snapshot.index() > index) {
             LOG.info("{}: restoring the state at index {} from {}", group, snapshot.index(), snapshots.path(group));
-            replace(decode(snapshot.state(), snapshot.index()), new StateBatch());
+            saved = new Checkpoint<>(snapshot.index(), restore(snapshot.state(), snapshot.index()));
         }
         return saved.state();
     }
@@ -99,15 +106,30 @@ public abstract class StoredState<S> {
     public final synchronized void save(Checkpoint<S> next) throws IOException {
         if (next.index() > saved.index()) {
             writeChanges(saved.state(), next, new StateBatch());
+            saved = next;
         }
     }
 
     /** Deletes everything stored for a removed replica. */
     public final synchronized void delete() throws IOException {
-        StateBatch batch = new StateBatch().deleteRange(Family.META, prefix, StateKeys.after(prefix));
+        StateBatch batch = clear(new StateBatch());
         staged.discard(batch);
         store.write(batch);
         snapshots.delete(group);
+    }
+
+    /** The replica has stopped, and its rows may be deleted. */
+    void close() {}
+
+    /** The state before the first entry. */
+    S initial() throws IOException {
+        return empty;
+    }
+
+    /** Returns a function that drops saved values from the heap of this state and of its successors, or null. */
+    @Nullable
+    UnaryOperator<S> eviction(S applied) {
+        return null;
     }
 
     final long snapshotIndex() {
@@ -115,9 +137,19 @@ public abstract class StoredState<S> {
     }
 
     final synchronized void writeSnapshot() throws IOException {
-        if (saved.index() > snapshotIndex()) {
-            snapshots.write(group, saved.index(), encode(saved));
+        // After a restore has failed partway, the rows are not those of the saved state.
+        if (saved.index() > snapshotIndex() && appliedIndex(store) == saved.index()) {
+            snapshots.write(group, saved.index(), () -> encode(view()));
         }
+    }
+
+    /** Returns the rows of the saved state. */
+    final synchronized StateStore.View view() throws IOException {
+        return store.view(Family.META, prefix);
+    }
+
+    final InputStream encode(StateStore.View view) {
+        return RowCodec.encode(view, prefix);
     }
 
     final void stage(SnapshotChunk chunk) throws IOException {
@@ -127,7 +159,7 @@ public abstract class StoredState<S> {
     /** Durably installs the staged snapshot that ends at {@code last}. Idempotent. */
     final synchronized void install(EntryId last) throws IOException {
         if (saved.index() < last.index()) {
-            byte[] snapshot = staged.read(last);
+            SnapshotSource snapshot = staged.read(last);
             if (snapshot == null) {
                 throw new IOException("the log of " + group + " starts after index " + last.index()
                         + ", and neither the state database nor " + snapshots.path(group)
@@ -135,48 +167,47 @@ public abstract class StoredState<S> {
                         + " Stop the broker and copy that file from another replica, or empty the data directory so that"
                         + " the broker replicates everything from its peers");
             }
+            saved = new Checkpoint<>(last.index(), restore(snapshot, last.index()));
             StateBatch batch = new StateBatch();
             staged.discard(batch);
-            replace(decode(snapshot, last.index()), batch);
+            store.write(batch);
             store.flush();
         }
         writeSnapshot();
     }
 
-    final byte[] encode(Checkpoint<S> checkpoint) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        out.write(RowCodec.VERSION);
-        changes(empty, checkpoint, (key, value) -> {
-            if (value != null) {
-                out.writeBytes(RowCodec.encode(key, prefix.length, value));
-            }
-        });
-        return out.toByteArray();
-    }
-
-    private Checkpoint<S> decode(byte[] snapshot, long index) throws IOException {
+    /**
+     * Replaces the rows with those of a snapshot, and returns their state. This variant is atomic, and uses the heap.
+     */
+    S restore(SnapshotSource snapshot, long index) throws IOException {
         StagedRows rows = new StagedRows(Family.META);
-        RowCodec.decode(ByteBuffer.wrap(snapshot), prefix, rows::add);
-        Checkpoint<S> decoded = readCheckpoint(rows);
-        if (decoded.index() != index) {
-            throw new IOException("the snapshot of " + group + " is at index " + decoded.index() + ", not " + index);
+        RowCodec.decode(snapshot, prefix, rows::add);
+        requireIndex(rows, index);
+        S state = read(rows, index);
+        onReplace(saved.state(), state);
+        writeChanges(empty, new Checkpoint<>(index, state), clear(new StateBatch()));
+        return state;
+    }
+
+    final void requireIndex(StateRows snapshot, long index) throws IOException {
+        long found = appliedIndex(snapshot);
+        if (found != index) {
+            throw new IOException("the snapshot of " + group + " is at index " + found + ", not " + index);
         }
-        return decoded;
     }
 
-    private Checkpoint<S> readCheckpoint(StateRows rows) throws IOException {
+    final StateBatch clear(StateBatch batch) {
+        return batch.deleteRange(Family.META, prefix, StateKeys.after(prefix));
+    }
+
+    private long appliedIndex(StateRows rows) throws IOException {
         byte[] applied = rows.get(Family.META, StateKeys.applied(group));
-        long index = applied == null ? 0 : ByteBuffer.wrap(applied).getLong();
-        return new Checkpoint<>(index, index == 0 ? empty : read(rows, index));
-    }
-
-    private void replace(Checkpoint<S> next, StateBatch batch) throws IOException {
-        onReplace(saved.state(), next.state());
-        writeChanges(empty, next, batch.deleteRange(Family.META, prefix, StateKeys.after(prefix)));
+        return applied == null ? 0 : ByteBuffer.wrap(applied).getLong();
     }
 
     private void writeChanges(S before, Checkpoint<S> next, StateBatch batch) throws IOException {
-        changes(before, next, (key, value) -> {
+        batch.put(Family.META, StateKeys.applied(group), StateKeys.value(next.index()));
+        diff(before, next.state(), (key, value) -> {
             if (value == null) {
                 batch.delete(Family.META, key);
             } else {
@@ -184,12 +215,6 @@ public abstract class StoredState<S> {
             }
         });
         write(batch);
-        saved = next;
-    }
-
-    private void changes(S before, Checkpoint<S> after, RowWriter rows) {
-        rows.write(StateKeys.applied(group), StateKeys.value(after.index()));
-        diff(before, after.state(), rows);
     }
 
     private byte[] localKey(byte kind) {

@@ -1,6 +1,7 @@
 package dev.balsa.broker.replication.store;
 
 import dev.balsa.broker.replication.store.StateBatch.Change;
+import dev.balsa.broker.replication.store.StateRows.Row;
 import dev.balsa.broker.replication.store.StateStore.Family;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * An in-memory state store for tests and simulation. Retains every batch, so it can simulate losing the newest ones in
  * a crash.
  */
-public final class MemoryStateStore implements StateStore {
+public final class MemoryStateStore implements StateStore, StateStore.View {
     private final List<StateBatch> batches = new ArrayList<>();
     private final Map<Family, NavigableMap<byte[], byte[]>> families = new EnumMap<>(Family.class);
     private int flushed;
@@ -53,11 +54,18 @@ public final class MemoryStateStore implements StateStore {
     }
 
     @Override
-    public synchronized void scan(Family family, byte[] prefix, Visitor visitor) throws IOException {
-        for (Map.Entry<byte[], byte[]> row :
-                rows(family).subMap(prefix, StateKeys.after(prefix)).entrySet()) {
-            visitor.visit(row.getKey(), row.getValue());
-        }
+    public synchronized List<Row> range(Family family, byte[] from, byte[] to, int limit) {
+        return rows(family).subMap(from, to).entrySet().stream()
+                .limit(limit)
+                .map(row -> new Row(row.getKey(), row.getValue()))
+                .toList();
+    }
+
+    @Override
+    public synchronized View view(Family family, byte[] prefix) {
+        MemoryStateStore copy = new MemoryStateStore();
+        copy.rows(family).putAll(rows(family).subMap(prefix, StateKeys.after(prefix)));
+        return copy;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.balsa.broker.replication.store;
 
 import dev.balsa.broker.replication.store.StateBatch.Change;
+import dev.balsa.broker.replication.store.StateRows.Row;
 import dev.balsa.broker.replication.store.StateStore.Family;
 import dev.balsa.log.io.FileIo;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -30,6 +32,7 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.ReadOptions;
@@ -37,6 +40,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
+import org.rocksdb.Snapshot;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteBufferManager;
@@ -52,7 +56,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class RocksStateStore implements StateStore {
     private static final Logger LOG = LoggerFactory.getLogger(RocksStateStore.class);
-    private static final long CACHE_BYTES = 8L << 20;
+    private static final long CACHE_BYTES = 32L << 20;
+    private static final int BLOOM_BITS_PER_KEY = 10;
     private static final long WRITE_BUFFERS_BYTES = 8L << 20;
     private static final long WRITE_BUFFER_BYTES = 2L << 20;
     /**
@@ -114,8 +119,10 @@ public final class RocksStateStore implements StateStore {
         RocksStateStore store = new RocksStateStore(files, directory);
         try {
             store.open();
+            // Lets the file system be found now, while descriptors are plentiful.
+            var _ = store.hasSpaceToFlush();
             return store;
-        } catch (RocksDBException e) {
+        } catch (RocksDBException | IOException e) {
             store.closeNatives();
             throw e;
         }
@@ -161,8 +168,7 @@ public final class RocksStateStore implements StateStore {
                 .setWriteBufferSize(WRITE_BUFFER_BYTES)
                 .setMaxWriteBufferNumber(2)
                 .setCompressionType(CompressionType.NO_COMPRESSION)
-                .setTableFormatConfig(
-                        new BlockBasedTableConfig().setBlockCache(cache).setCacheIndexAndFilterBlocks(true));
+                .setTableFormatConfig(tableConfig(cache));
         List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
         descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, familyOptions));
         for (Family family : Family.values()) {
@@ -181,28 +187,86 @@ public final class RocksStateStore implements StateStore {
         }
     }
 
-    @Override
-    public byte @Nullable [] get(Family family, byte[] key) throws IOException {
-        return withDatabase("read", rocks -> rocks.get(handle(family), key));
+    /**
+     * Event loops look up keys that mostly do not exist, which the filter answers. Indexes and filters are partitioned,
+     * so that a cache miss reads one small block.
+     */
+    private BlockBasedTableConfig tableConfig(Cache cache) {
+        return new BlockBasedTableConfig()
+                .setBlockCache(cache)
+                .setCacheIndexAndFilterBlocks(true)
+                .setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)))
+                .setIndexType(IndexType.kTwoLevelIndexSearch)
+                .setPartitionFilters(true);
     }
 
     @Override
-    public void scan(Family family, byte[] prefix, Visitor visitor) throws IOException {
-        List<byte[]> rows = new ArrayList<>();
-        withDatabase("read", rocks -> {
-            try (Slice end = new Slice(StateKeys.after(prefix));
-                    ReadOptions options = new ReadOptions().setIterateUpperBound(end);
+    public byte @Nullable [] get(Family family, byte[] key) throws IOException {
+        // For a missing key, RocksDB's get throws and catches a C++ exception, which costs more than the lookup.
+        return withDatabase(
+                "read", rocks -> rocks.keyMayExist(handle(family), key, null) ? rocks.get(handle(family), key) : null);
+    }
+
+    @Override
+    public List<Row> range(Family family, byte[] from, byte[] to, int limit) throws IOException {
+        return range(null, family, from, to, limit);
+    }
+
+    private List<Row> range(@Nullable Snapshot snapshot, Family family, byte[] from, byte[] to, int limit)
+            throws IOException {
+        return withDatabase("read", rocks -> {
+            List<Row> rows = new ArrayList<>();
+            try (Slice end = new Slice(to);
+                    ReadOptions options =
+                            new ReadOptions().setIterateUpperBound(end).setSnapshot(snapshot);
                     RocksIterator iterator = rocks.newIterator(handle(family), options)) {
-                for (iterator.seek(prefix); iterator.isValid(); iterator.next()) {
-                    rows.add(iterator.key());
-                    rows.add(iterator.value());
+                for (iterator.seek(from); iterator.isValid() && rows.size() < limit; iterator.next()) {
+                    rows.add(new Row(iterator.key(), iterator.value()));
                 }
                 iterator.status();
             }
             return rows;
         });
-        for (int i = 0; i < rows.size(); i += 2) {
-            visitor.visit(rows.get(i), rows.get(i + 1));
+    }
+
+    @Override
+    public View view(Family family, byte[] prefix) throws IOException {
+        return new SnapshotView(withDatabase("read", RocksDB::getSnapshot));
+    }
+
+    private final class SnapshotView implements View {
+        private @Nullable Snapshot snapshot;
+
+        SnapshotView(Snapshot snapshot) {
+            this.snapshot = snapshot;
+        }
+
+        @Override
+        public byte @Nullable [] get(Family family, byte[] key) throws IOException {
+            List<Row> rows = range(family, key, StateKeys.next(key), 1);
+            return rows.isEmpty() ? null : rows.getFirst().value();
+        }
+
+        @Override
+        public synchronized List<Row> range(Family family, byte[] from, byte[] to, int limit) throws IOException {
+            if (snapshot == null) {
+                throw new IOException("a view of the state database in " + directory + " is closed");
+            }
+            return RocksStateStore.this.range(snapshot, family, from, to, limit);
+        }
+
+        @Override
+        public synchronized void close() {
+            Lock shared = closeLock.readLock();
+            shared.lock();
+            try {
+                if (snapshot != null && database != null) {
+                    database.releaseSnapshot(snapshot);
+                }
+                snapshot = null;
+            } finally {
+                shared.unlock();
+            }
         }
     }
 

@@ -3,10 +3,10 @@ package dev.balsa.broker.replication.store;
 import dev.balsa.broker.replication.store.StateStore.Family;
 import dev.balsa.raft.log.EntryId;
 import dev.balsa.raft.log.SnapshotChunk;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,25 +46,32 @@ public final class StagedSnapshot {
         }
     }
 
-    /**
-     * @return the snapshot, or null if it is absent or incomplete
-     * @throws IOException if it is marked complete but a chunk is missing
-     */
-    public byte @Nullable [] read(EntryId snapshotId) throws IOException {
+    /** Returns the snapshot, or null if it is absent or incomplete. Reading fails if a chunk is missing. */
+    public @Nullable SnapshotSource read(EntryId snapshotId) throws IOException {
         byte[] stagedFor = store.get(family, markerKey);
-        if (stagedFor == null || !Arrays.equals(stagedFor, StateKeys.value(snapshotId))) {
-            return null;
-        }
-        ByteArrayOutputStream state = new ByteArrayOutputStream();
-        store.scan(family, chunkPrefix, (key, chunk) -> {
-            if (ByteBuffer.wrap(key).getLong(chunkPrefix.length) != state.size()) {
+        return Arrays.equals(stagedFor, StateKeys.value(snapshotId)) ? Chunks::new : null;
+    }
+
+    private final class Chunks extends PieceStream {
+        private byte[] from = chunkPrefix;
+        private long position;
+
+        @Override
+        protected byte @Nullable [] nextPiece() throws IOException {
+            List<StateRows.Row> rows = store.range(family, from, StateKeys.after(chunkPrefix), 1);
+            if (rows.isEmpty()) {
+                return null;
+            }
+            StateRows.Row chunk = rows.getFirst();
+            if (!Arrays.equals(chunk.key(), key(position))) {
                 throw new IOException(
                         "a chunk of the staged snapshot is missing; move this broker's data directory away and "
                                 + "start with an empty one");
             }
-            state.writeBytes(chunk);
-        });
-        return state.toByteArray();
+            from = StateKeys.next(chunk.key());
+            position += chunk.value().length;
+            return chunk.value();
+        }
     }
 
     public void discard(StateBatch batch) {

@@ -78,6 +78,18 @@ public final class StateKeys {
         return ByteBuffer.allocate(12).putLong(id.index()).putInt(id.term()).array();
     }
 
+    public static byte[] concat(byte[] prefix, byte[] suffix) {
+        return ByteBuffer.allocate(prefix.length + suffix.length)
+                .put(prefix)
+                .put(suffix)
+                .array();
+    }
+
+    /** Returns the smallest key that is greater than this one. */
+    public static byte[] next(byte[] key) {
+        return Arrays.copyOf(key, key.length + 1);
+    }
+
     /** Returns the exclusive upper bound of the keys with this prefix. */
     public static byte[] after(byte[] prefix) {
         int last = prefix.length - 1;

@@ -4,7 +4,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small ordered key-value store. Batches are atomic across families and become durable in write order, at the latest
+ * An ordered key-value store. Batches are atomic across families and become durable in write order, at the latest
  * on {@link #flush}. A crash may lose the newest unflushed batches. Thread-safe.
  */
 public interface StateStore extends StateRows, AutoCloseable {
@@ -17,6 +17,16 @@ public interface StateStore extends StateRows, AutoCloseable {
         /** Unreplicated state of this broker. */
         LOCAL
     }
+
+    /** Rows as of one moment. Holds disk space until it is closed. */
+    interface View extends StateRows, AutoCloseable {
+        /** Idempotent, and does not block. */
+        @Override
+        void close();
+    }
+
+    /** Returns a view of at least the rows with this key prefix, which later writes do not change. Does not block. */
+    View view(Family family, byte[] prefix) throws IOException;
 
     void write(StateBatch batch) throws IOException;
 

@@ -110,10 +110,10 @@ class TransactionListingTest {
         var coordinators = new TransactionCoordinators(
                 host,
                 new TransactionDependencies(
-                        new TransactionSettings(10_000, 60_000, 1 << 20),
+                        new TransactionSettings(10_000, 60_000, 1 << 20, Long.MAX_VALUE, TestState.CACHE_BYTES),
                         _ -> false,
                         _ -> List.of(),
-                        group -> new StoredTransactions(store, TestState.snapshots(), group),
+                        group -> new StoredTransactions(store, TestState.snapshots(), group, TestState.CACHE_BYTES),
                         Runnable::run,
                         () -> Instant.ofEpochMilli(clock.millis()),
                         clock,

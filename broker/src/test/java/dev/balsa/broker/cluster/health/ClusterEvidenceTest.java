@@ -76,6 +76,7 @@ class ClusterEvidenceTest {
                         new ArrayList<>(),
                         new ArrayList<>(),
                         BrokerReport.Expiry.NORMAL,
+                        BrokerConditions.NONE,
                         new TreeMap<>(Map.of(RaftGroupId.METADATA, FOLLOWER, GROUP, FOLLOWER))));
     }
 
@@ -95,6 +96,7 @@ class ClusterEvidenceTest {
                         List.of(),
                         List.of(),
                         BrokerReport.Expiry.NORMAL,
+                        BrokerConditions.NONE,
                         report(id.brokerId()).replicas()));
     }
 

@@ -126,13 +126,14 @@ class ReplicaLifecycleTest {
                             group -> new NoReassignment(),
                             group -> ReplicaFixture.DEFAULT_POLICY,
                             new TestRetention().dependencies(new ManualClock()),
-                            TestRetention.idleCleaner()));
+                            TestRetention.idleCleaner()),
+                    ReplicaFixture.budgets());
             Coordinators coordinators = new Coordinators(
                     host,
                     new CoordinatorDependencies(
                             GroupSettings.DEFAULT,
                             new KnownTopics(MetadataImage.EMPTY),
-                            group -> new StoredGroups(memory, TestState.snapshots(), group),
+                            group -> new StoredGroups(memory, TestState.snapshots(), group, TestState.CACHE_BYTES),
                             Runnable::run,
                             InstantSource.system(),
                             System::nanoTime,

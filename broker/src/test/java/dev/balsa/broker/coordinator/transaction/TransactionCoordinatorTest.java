@@ -185,7 +185,7 @@ class TransactionCoordinatorTest {
         replica = new Replica(store);
         assertEquals(
                 before,
-                new StoredTransactions(store, TestState.snapshots(), GROUP)
+                new StoredTransactions(store, TestState.snapshots(), GROUP, TestState.CACHE_BYTES)
                         .load()
                         .find(ID));
         replica.raft.follow(1, 2);
@@ -272,12 +272,13 @@ class TransactionCoordinatorTest {
             TransactionCoordinators coordinators = new TransactionCoordinators(
                     host,
                     new TransactionDependencies(
-                            new TransactionSettings(TIMEOUT_MS, EXPIRATION_MS, 1 << 20),
+                            new TransactionSettings(
+                                    TIMEOUT_MS, EXPIRATION_MS, 1 << 20, Long.MAX_VALUE, TestState.CACHE_BYTES),
                             _ -> false,
                             deliveries -> deliveries.stream()
                                     .map(TransactionCoordinatorTest.this::send)
                                     .toList(),
-                            group -> new StoredTransactions(store, TestState.snapshots(), group),
+                            group -> new StoredTransactions(store, TestState.snapshots(), group, TestState.CACHE_BYTES),
                             Runnable::run,
                             () -> Instant.ofEpochMilli(clock.millis()),
                             clock,

@@ -13,6 +13,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
+import dev.balsa.broker.testing.TestState;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
@@ -31,7 +32,8 @@ class TransactionDeciderTest {
     private static final long NOW_MS = 1_000_000;
     private static final WriteRequestId FIRST = new WriteRequestId(1, "a");
 
-    private TransactionSettings settings = new TransactionSettings(100_000, 1_000, 1 << 30);
+    private TransactionSettings settings =
+            new TransactionSettings(100_000, 1_000, 1 << 30, Long.MAX_VALUE, TestState.CACHE_BYTES);
     private TransactionsState state = TransactionsState.EMPTY;
     private long nextProducerId = 1;
 
@@ -219,7 +221,7 @@ class TransactionDeciderTest {
         assertEquals(new Done(false), decide(new TransactionRequest.Expire(ID, NOW_MS - 1)));
 
         decide(expire);
-        assertEquals(TransactionsState.EMPTY, state);
+        assertEquals(0, state.ids().sizes().count());
         assertFails(ErrorReason.UNKNOWN_TRANSACTIONAL_ID, () -> register(next, 5));
     }
 
@@ -233,10 +235,16 @@ class TransactionDeciderTest {
                 ErrorReason.TRANSACTION_TOO_LARGE,
                 () -> register(producer, LongStream.rangeClosed(1, 10_001).toArray()));
 
-        settings = new TransactionSettings(100_000, 1_000, 1_000);
-        assertFails(ErrorReason.THROTTLED, () -> decide(new TransactionRequest.Init("other", 0, "")));
+        settings = new TransactionSettings(
+                100_000, 1_000, /* maxStateBytes= */ 600, /* maxIds= */ 2, /* cacheBytes= */ 9_999);
+        decide(new TransactionRequest.Init("other", 0, ""));
+        assertFails(ErrorReason.LIMIT_EXCEEDED, () -> decide(new TransactionRequest.Init("third", 0, "")));
         register(producer, 1, 2, 3, 4);
-        assertFails(ErrorReason.THROTTLED, () -> register(producer, 5, 6));
+        ProducerEpoch second = state.existing("other").producer();
+        TransactionIdentity waiting = new TransactionIdentity("other", second.producerId(), second.epoch());
+        assertFails(ErrorReason.THROTTLED, () -> register(waiting, 1));
+        register(producer, 5, 6, 7, 8, 9, 10);
+        assertFails(ErrorReason.THROTTLED, () -> register(producer, 11));
         end(producer, true);
     }
 
@@ -273,7 +281,8 @@ class TransactionDeciderTest {
                     } catch (FailureException e) {
                         assertFalse(e.failure().reason().isRetriable(), "seed " + seed);
                     }
-                    assertEquals(expected, decider.state(), "seed " + seed);
+                    assertEquals(
+                            expected.ids().resident(), decider.state().ids().resident(), "seed " + seed);
                 }
             }
         }
@@ -319,7 +328,7 @@ class TransactionDeciderTest {
         for (TransactionRecord record : decider.records()) {
             state = state.apply(TransactionCodec.decode(ByteBuffer.wrap(TransactionCodec.encode(record))));
         }
-        assertEquals(decider.state(), state);
+        assertEquals(decider.state().ids().resident(), state.ids().resident());
         return reply;
     }
 

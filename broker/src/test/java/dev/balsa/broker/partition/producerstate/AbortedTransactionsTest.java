@@ -28,7 +28,7 @@ class AbortedTransactionsTest {
     private static final RaftGroupId GROUP = new RaftGroupId(7);
     private static final long FIRST_PRODUCER = 1L << 52;
 
-    private CommittedProducers producers = new CommittedProducers(100, Long.MAX_VALUE, Saved.NONE);
+    private CommittedProducers producers = new CommittedProducers(Long.MAX_VALUE, Saved.NONE, _ -> null);
     private long index;
     private long offset;
 
@@ -65,9 +65,13 @@ class AbortedTransactionsTest {
                 store.save(GROUP, producers.takeChange(), () -> {});
                 Saved saved = store.load(GROUP);
                 assertEquals(producers.snapshot().aborted(), saved.aborted());
-                assertEquals(Set.copyOf(producers.snapshot().transactions()), Set.copyOf(saved.transactions()));
-                assertEquals(saved, ProducerSnapshotCodec.decode(ProducerSnapshotCodec.encode(saved)));
-                producers = new CommittedProducers(100, Long.MAX_VALUE, saved);
+                assertTrue(saved.transactions()
+                        .containsAll(producers.transactions().openRows()));
+                assertEquals(
+                        saved.aborted(),
+                        ProducerSnapshotCodec.decode(() -> ProducerSnapshotCodec.encode(saved), _ -> {})
+                                .aborted());
+                producers = new CommittedProducers(Long.MAX_VALUE, saved, key -> store.find(GROUP, key));
                 long oldestOpen =
                         open.values().stream().mapToLong(List::getFirst).min().orElse(offset);
                 assertEquals(oldestOpen, producers.transactions().stableOffset(offset));
@@ -99,16 +103,18 @@ class AbortedTransactionsTest {
     }
 
     @Test
-    void snapshotWithoutTransactionsKeepsTheFormatOfOlderBrokers() {
+    void snapshotWithoutTransactionsKeepsTheFormatOfOlderBrokers() throws IOException {
         producers.apply(FIRST_PRODUCER, 0, false, new WrittenBatch(0, 0, offset++, 0, ++index, 1));
         assertEquals(
                 1,
-                ByteBuffer.wrap(ProducerSnapshotCodec.encode(producers.snapshot()))
+                ByteBuffer.wrap(ProducerSnapshotCodec.encode(producers.snapshot())
+                                .readAllBytes())
                         .getInt());
         write(FIRST_PRODUCER);
         assertEquals(
                 2,
-                ByteBuffer.wrap(ProducerSnapshotCodec.encode(producers.snapshot()))
+                ByteBuffer.wrap(ProducerSnapshotCodec.encode(producers.snapshot())
+                                .readAllBytes())
                         .getInt());
     }
 

@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,30 +19,19 @@ class CommittedProducersTest {
 
     @Test
     void producerExpiresByTheTimeInEntriesOnly() {
-        CommittedProducers producers = empty(10);
+        CommittedProducers producers = empty();
         producers.apply(1, 0, false, batch(1, 0, 100));
         producers.apply(2, 100 + EXPIRY_MS);
         assertNotNull(producers.find(1));
         producers.apply(3, 101 + EXPIRY_MS);
         assertNull(producers.find(1));
-        assertEquals(List.of(1L), producers.takeChange().producers().removed());
-    }
-
-    @Test
-    void evictsLeastRecentlyActiveProducer() {
-        CommittedProducers producers = empty(2);
-        producers.apply(1, 0, false, batch(1, 0, 100));
-        producers.apply(2, 0, false, batch(2, 0, 100));
-        producers.apply(1, 0, false, batch(3, 1, 100));
-        producers.apply(3, 0, false, batch(4, 0, 100));
-        assertNull(producers.find(2));
-        assertNotNull(producers.find(1));
-        assertNotNull(producers.find(3));
+        producers.expire(producers.rows().resident(), 101);
+        assertEquals(List.of(1L), producers.takeChange().rows().removed());
     }
 
     @Test
     void newEpochForgetsTheBatchesOfTheOldOne() {
-        CommittedProducers producers = empty(2);
+        CommittedProducers producers = empty();
         producers.apply(1, 0, false, batch(1, 0, 100));
         producers.apply(1, 1, false, batch(2, 0, 100));
         assertEquals(1, producers.find(1).batches().size());
@@ -51,9 +42,10 @@ class CommittedProducersTest {
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
     void checkpointAndReplayYieldSameState(long seed) {
         Random random = new Random(seed);
-        CommittedProducers whole = empty(5);
-        CommittedProducers saved = empty(5);
-        java.util.TreeMap<Long, ProducerState> store = new java.util.TreeMap<>();
+        CommittedProducers whole = empty();
+        Map<Long, ProducerRow> store = new TreeMap<>();
+        CommittedProducers saved = new CommittedProducers(EXPIRY_MS, ProducerStateStore.Saved.NONE, store::get);
+
         long savedIndex = 0;
         java.util.ArrayList<long[]> log = new java.util.ArrayList<>();
         long timeMs = 0;
@@ -64,15 +56,20 @@ class CommittedProducersTest {
             apply(saved, log.getLast());
             if (random.nextInt(20) == 0) {
                 ProducerStateStore.Change change = saved.takeChange();
-                change.producers().removed().forEach(store::remove);
-                change.producers()
-                        .written()
-                        .forEach(state -> store.put(state.producerId(), ProducerState.decode(state.encode())));
+                change.rows().written().forEach(row -> store.put(row.key(), ProducerState.decode(row.encode())));
                 savedIndex = change.appliedIndex();
+                saved.rows().onSaved();
             }
+            saved.rows().evict(random.nextInt(2_000));
+            for (long id = 1; id < 9; id++) {
+                assertEquals(whole.find(id), saved.find(id), "seed " + seed);
+            }
+            assertEquals(whole.rows().count(), saved.rows().count());
         }
         CommittedProducers restarted = new CommittedProducers(
-                5, EXPIRY_MS, new ProducerStateStore.Saved(savedIndex, List.copyOf(store.values())));
+                EXPIRY_MS,
+                ProducerStateStore.Saved.of(savedIndex, store.values(), 0, List.of(), CompactionState.NONE),
+                _ -> null);
         int from = (int) Math.max(0, savedIndex - random.nextInt(30));
         log.subList(from, log.size()).forEach(entry -> apply(restarted, entry));
         assertEquals(whole.snapshot(), restarted.snapshot(), "seed " + seed);
@@ -100,7 +97,7 @@ class CommittedProducersTest {
         return new WrittenBatch(sequence, sequence, index, appendTimeMs, index, 1);
     }
 
-    private static CommittedProducers empty(int maxProducers) {
-        return new CommittedProducers(maxProducers, EXPIRY_MS, ProducerStateStore.Saved.NONE);
+    private static CommittedProducers empty() {
+        return new CommittedProducers(EXPIRY_MS, ProducerStateStore.Saved.NONE, _ -> null);
     }
 }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.partition.producerstate;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -20,8 +19,10 @@ import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.SnapshotReader;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -149,13 +150,21 @@ class ProducerSnapshotsTest {
     @Test
     void rejectsCorruptSnapshots() throws IOException {
         Random random = new Random(5);
-        byte[] intact = ProducerSnapshotCodec.encode(new ProducerStateStore.Saved(
-                7, List.of(new ProducerState(1, 0, List.of(new WrittenBatch(0, 0, 3, 4, 5, 6))))));
-        assertArrayEquals(intact, ProducerSnapshotCodec.encode(ProducerSnapshotCodec.decode(intact)));
+        ProducerState row = new ProducerState(1, 0, List.of(new WrittenBatch(0, 0, 3, 4, 5, 6)));
+        byte[] intact = ProducerSnapshotCodec.encode(new ProducerStateStore.Saved(7, List.of(row)))
+                .readAllBytes();
+        List<ProducerRow> decoded = new ArrayList<>();
+        assertEquals(
+                7,
+                ProducerSnapshotCodec.decode(() -> new ByteArrayInputStream(intact), decoded::add)
+                        .appliedIndex());
+        assertEquals(List.of(row), decoded);
         for (int i = 0; i < 2_000; i++) {
             byte[] corrupt = java.util.Arrays.copyOf(intact, 1 + random.nextInt(intact.length));
             corrupt[random.nextInt(corrupt.length)] ^= (byte) (1 << random.nextInt(8));
-            assertThrows(IOException.class, () -> ProducerSnapshotCodec.decode(corrupt));
+            assertThrows(
+                    IOException.class,
+                    () -> ProducerSnapshotCodec.decode(() -> new ByteArrayInputStream(corrupt), _ -> {}));
         }
     }
 }

@@ -7,12 +7,23 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
+import dev.balsa.broker.testing.MemoryProducerStates;
+import dev.balsa.raft.RaftGroupId;
+import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class StateTruncationTest {
-    private final CommittedProducers producers = new CommittedProducers(100, 1_000, Saved.NONE);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
+
+    private final MemoryProducerStates store = new MemoryProducerStates();
+    private final CommittedProducers producers =
+            new CommittedProducers(1_000, Saved.NONE, key -> store.find(GROUP, key));
+    /** Has no cache, so that every saved row is evicted. */
+    private final ProducerStateSaver saver =
+            new ProducerStateSaver(GROUP, producers, store, new ProducerBudget(0, 1 << 20, 1 << 20), Runnable::run);
+
     private long index;
     private long offset;
 
@@ -24,12 +35,20 @@ class StateTruncationTest {
         producers.apply(new TransactionMarker(producerId, (short) 0, 1, isCommit, true), ++index, 0, offset);
     }
 
+    private void truncate(long lastIndex, long endOffset) throws IOException {
+        saver.save();
+        StateTruncation.Result result = StateTruncation.truncate(producers, saver, lastIndex, endOffset);
+        assertTrue(saver.replace(result.state(), result.removedKeys(), producers::restore)
+                .isDone());
+        producers.restore(store.load(GROUP));
+    }
+
     @Test
-    void lostBatchesAreNoDuplicates() {
+    void lostBatchesAreNoDuplicates() throws IOException {
         write(1, 0, false);
         write(1, 1, false);
         write(2, 0, false);
-        producers.restore(StateTruncation.truncate(producers, 1, 1));
+        truncate(1, 1);
 
         assertEquals(1, producers.appliedIndex());
         assertEquals(0, Objects.requireNonNull(producers.find(1)).last().lastSequence());
@@ -37,7 +56,7 @@ class StateTruncationTest {
     }
 
     @Test
-    void transactionsKeepTheirOutcomeButNoLostOffsets() {
+    void transactionsKeepTheirOutcomeButNoLostOffsets() throws IOException {
         write(1, 0, true);
         write(2, 0, true);
         write(3, 0, true);
@@ -47,7 +66,7 @@ class StateTruncationTest {
         end(1, false);
         end(2, true);
         end(5, false);
-        producers.restore(StateTruncation.truncate(producers, 3, 3));
+        truncate(3, 3);
 
         assertEquals(
                 List.of(3L),
@@ -60,10 +79,10 @@ class StateTruncationTest {
     }
 
     @Test
-    void compactionBoundaryInTheLostEntriesIsWithdrawn() {
-        producers.restore(new Saved(90, List.of(), List.of(), List.of(), new CompactionState(80, 70, 10)));
+    void compactionBoundaryInTheLostEntriesIsWithdrawn() throws IOException {
+        producers.restore(new Saved(90, List.of(), List.of(), List.of(), new CompactionState(80, 70, 10), 0));
         assertEquals(
                 new CompactionState(10, 10, 10),
-                StateTruncation.truncate(producers, 30, 20).compaction());
+                StateTruncation.truncate(producers, saver, 30, 20).state().compaction());
     }
 }

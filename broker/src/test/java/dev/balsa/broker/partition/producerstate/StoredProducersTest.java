@@ -1,9 +1,8 @@
 package dev.balsa.broker.partition.producerstate;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Change;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
@@ -18,7 +17,10 @@ import dev.balsa.raft.membership.Configuration;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class StoredProducersTest {
@@ -82,18 +84,42 @@ class StoredProducersTest {
 
     @Test
     void snapshotIsStagedAtomically() throws IOException {
-        store.stage(GROUP, chunk(AT, 0, false, 1, 2));
+        Saved state = new Saved(44, List.of());
+        int[] bytes = encode(state);
+        store.stage(GROUP, chunk(AT, 0, false, bytes[0], bytes[1]));
         assertNull(store.staged(GROUP, AT), "the last chunk is missing");
-        store.stage(GROUP, chunk(AT, 2, true, 3));
-        assertArrayEquals(new byte[] {1, 2, 3}, store.staged(GROUP, AT));
+        store.stage(GROUP, chunk(AT, 2, true, Arrays.copyOfRange(bytes, 2, bytes.length)));
+        assertEquals(state, store.staged(GROUP, AT));
         assertNull(store.staged(GROUP, new EntryId(41, 3)), "a different snapshot");
-        assertArrayEquals(
-                new byte[] {1, 2, 3}, reopened(memory.crashed(99)).staged(GROUP, AT), "durable once complete");
+        assertEquals(state, reopened(memory.crashed(99)).staged(GROUP, AT), "durable once complete");
         store.stage(GROUP, chunk(AT, 0, false, 9));
         assertNull(store.staged(GROUP, AT), "a new transfer has started");
-        store.stage(GROUP, chunk(AT, 1, true, 8));
-        assertArrayEquals(new byte[] {9, 8}, store.staged(GROUP, AT));
-        assertThrows(IOException.class, () -> store.stage(GROUP, chunk(AT, 64L << 20, true, 1)));
+    }
+
+    private static int[] encode(Saved state) throws IOException {
+        byte[] bytes = ProducerSnapshotCodec.encode(state).readAllBytes();
+        return IntStream.range(0, bytes.length).map(i -> bytes[i]).toArray();
+    }
+
+    @Test
+    void crashAtAnyBatchOfALargeInstallLeavesAllRowsOfTheSnapshot() throws IOException {
+        int count = 20_000;
+        store.save(GROUP, change(5, producer(count, 5)), () -> {});
+        store.flush();
+        Saved large = new Saved(
+                44, LongStream.range(0, count).mapToObj(id -> producer(id, 41)).toList());
+        new SnapshotFiles(disk, Path.of("/")).write(GROUP, 44, () -> ProducerSnapshotCodec.encode(large));
+        int before = memory.writes();
+        store.load(GROUP);
+        int batches = memory.writes() - before;
+        assertTrue(batches > 2, "the rows are written in several batches");
+        for (int lost = 0; lost <= batches; lost++) {
+            StoredProducers survivor = reopened(memory.crashed(lost));
+            Saved loaded = survivor.load(GROUP);
+            assertEquals(count, loaded.producers().size() + loaded.evictedRows(), lost + " batches lost");
+            assertEquals(producer(count - 1, 41), survivor.find(GROUP, count - 1));
+            assertNull(survivor.find(GROUP, count));
+        }
     }
 
     @Test

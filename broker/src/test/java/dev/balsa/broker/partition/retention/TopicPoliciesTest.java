@@ -45,7 +45,7 @@ class TopicPoliciesTest {
         Supplier<Optional<RetentionPolicy>> policy = policies.of(GROUP);
         assertEquals(Optional.empty(), policy.get());
         create("t", Map.of("retention.bytes", "77"));
-        assertEquals(Optional.of(new RetentionPolicy(WEEK_MS, 77, 3 << 20, WEEK_MS)), policy.get());
+        assertEquals(Optional.of(new RetentionPolicy(WEEK_MS, 77, 1 << 20, WEEK_MS)), policy.get());
         apply(new MetadataRecord.TopicConfigured(
                 ID, new TreeMap<>(Map.of("segment.bytes", "1048576", "segment.ms", "5", "retention.ms", "-1"))));
         assertEquals(Optional.of(new RetentionPolicy(-1, -1, 1 << 20, 5)), policy.get());

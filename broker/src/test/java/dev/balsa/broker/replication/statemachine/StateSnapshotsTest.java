@@ -34,6 +34,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -145,8 +146,15 @@ class StateSnapshotsTest {
             RandomMetadataRecords records = new RandomMetadataRecords(new Random(81));
             MetadataImage image = grow(sender, MetadataImage.EMPTY, records, 20);
             StoredImage receiver = TestState.image(new MemoryStateStore(), SELF);
-            try (SnapshotReader reader = snapshots(sender).open(at(image.version()))) {
-                grow(sender, image, records, 20);
+            AtomicReference<Checkpoint<MetadataImage>> applied = new AtomicReference<>(sender.checkpoint());
+            var checkpointer = new StateCheckpointer<>(sender, applied::get, Runnable::run, problem -> {
+                throw new AssertionError(problem);
+            });
+            try (SnapshotReader reader = checkpointer.open(at(image.version()))) {
+                MetadataImage later = grow(TestState.image(new MemoryStateStore(), SELF), image, records, 20);
+                applied.set(new Checkpoint<>(later.version(), later));
+                checkpointer.schedule();
+                assertEquals(later, sender.checkpoint().state());
                 byte[] all = reader.read(1 << 20);
                 assertTrue(reader.isAtEnd());
                 snapshots(receiver).stage(new SnapshotChunk(at(image.version()), 0, all, true));
@@ -219,15 +227,13 @@ class StateSnapshotsTest {
     }
 
     @Test
-    void aReaderDoesNotDependOnTheDatabase() throws IOException {
+    void aReaderMayBeClosedAfterTheDatabase() throws IOException {
         RocksStateStore rocks = RocksStateStore.open(new NioFileIo(), directory);
         StoredImage sender = TestState.image(rocks, SELF);
         MetadataImage image = grow(sender, MetadataImage.EMPTY, new RandomMetadataRecords(new Random(94)), 30);
         SnapshotReader reader = snapshots(sender).open(at(image.version()));
         reader.read(10);
         rocks.close();
-        reader.read(1 << 20);
-        assertTrue(reader.isAtEnd());
         reader.close();
     }
 

@@ -6,14 +6,36 @@ import { badge, card, empty, figures, heading, link, loaded, muted, prose, state
 import { chart } from '../widgets/chart.js';
 import { reassignments } from '../widgets/reassignments.js';
 import { legend, replicaMap } from '../widgets/replica-map.js';
+import { table } from '../widgets/table.js';
 import { timeline, timelineLegend } from '../widgets/timeline.js';
 
 const MAX_SERIES = 5;
+const LIMITS_PER_PAGE = 8;
+const LIMIT_TONES = { OK: 'good', WARNING: 'warn', EXHAUSTED: 'bad' };
+
+const ratio = ({ used, max }) => used / Math.max(1, max);
+const amount = (value, { unit }) => (unit === 'BYTES' ? bytes(value) : count(value));
+const LIMIT_COLUMNS = [
+  { label: 'Limit', cell: ({ name }) => name },
+  { label: 'Broker', class: 'number', cell: ({ broker }) => String(broker) },
+  { label: 'Used', class: 'number', cell: (limit) => amount(limit.used, limit) },
+  { label: 'Maximum', class: 'number', cell: (limit) => amount(limit.max, limit) },
+  { label: 'Rejections', class: 'number', cell: ({ rejections }) => count(rejections) },
+  { label: 'Use', cell: (limit) => badge(`${Math.floor(100 * ratio(limit))} %`, LIMIT_TONES[limit.level]) },
+];
+
+/** Each limit once, the most used first. */
+function fullestLimits({ brokers }) {
+  const all = brokers.flatMap(({ id, limits }) => limits.map((limit) => ({ ...limit, broker: id })));
+  all.sort((a, b) => ratio(b) - ratio(a));
+  return all.filter((limit, index) => all.findIndex(({ name }) => name === limit.name) === index);
+}
 
 export function overviewPage(_, signal) {
   const elections = poll(() => get('elections'), { signal });
   const map = replicaMap();
   const moves = reassignments();
+  const limits = table(LIMIT_COLUMNS, LIMITS_PER_PAGE);
   return () => [
     heading('Overview', { detail: cluster.data && `Cluster ${cluster.data.clusterId}` }),
     loaded(cluster, (data) => [
@@ -36,6 +58,7 @@ export function overviewPage(_, signal) {
         [timelineLegend(), link('Details', 'elections')],
         loaded(elections, (history) => timeline(history, data.brokers, 15 * 60_000)),
       ),
+      card('Limits', muted('on the broker that uses most of each'), limits(fullestLimits(data), empty('No report'))),
     ]),
   ];
 }

@@ -1,31 +1,21 @@
 package dev.balsa.broker.coordinator.group.codec;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
-import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
-import dev.balsa.broker.coordinator.group.state.PendingOffsets.Target;
-import dev.balsa.broker.coordinator.group.state.Rebalance;
-import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.replication.statemachine.MapDiff;
 import dev.balsa.proto.internal.v1.StoredGroup;
 import dev.balsa.proto.internal.v1.StoredGroupCounters;
 import dev.balsa.proto.internal.v1.StoredMember;
-import dev.balsa.proto.internal.v1.StoredOffset;
 import dev.balsa.proto.internal.v1.StoredPendingOffsets;
-import dev.balsa.proto.internal.v1.StoredRebalance;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.pcollections.TreePMap;
 
 /**
  * Maps group state to key-value rows. A key consists of the table, the length-prefixed group name, and a member id or a
@@ -33,11 +23,11 @@ import org.pcollections.TreePMap;
  */
 public final class GroupRows {
     // Table 1 is reserved for the applied index.
-    private static final byte COUNTERS = 2;
-    private static final byte GROUPS = 3;
-    private static final byte MEMBERS = 4;
-    private static final byte OFFSETS = 5;
-    private static final byte PENDING = 6;
+    static final byte COUNTERS = 2;
+    static final byte GROUPS = 3;
+    static final byte MEMBERS = 4;
+    static final byte OFFSETS = 5;
+    static final byte PENDING = 6;
 
     private GroupRows() {}
 
@@ -59,11 +49,12 @@ public final class GroupRows {
     /** Reports at least the rows in which two states differ. */
     public static void diff(GroupsState before, GroupsState after, Consumer<Row> changed) {
         changed.accept(new Row.Counters());
-        for (String name : MapDiff.changedKeys(before.groups(), after.groups())) {
-            Group older = before.groupOrNew(name, 0);
+        for (String name : after.groups().changedSince(before.groups())) {
+            Group saved = before.group(name);
+            Group older = saved == null ? GroupsState.EMPTY.groupOrNew(name, 0) : saved;
             Group newer = after.groupOrNew(name, 0);
             // An offset commit leaves the group's own row, with its rebalance history, unchanged.
-            if (before.group(name) == null
+            if (saved == null
                     || after.group(name) == null
                     || !older.withMembersAndOffsets(newer.members(), newer.offsets())
                             .equals(newer)) {
@@ -100,7 +91,7 @@ public final class GroupRows {
                 .array();
     }
 
-    private static byte[] key(byte table, String group, byte[] rest) {
+    static byte[] key(byte table, String group, byte[] rest) {
         byte[] name = group.getBytes(StandardCharsets.UTF_8);
         return ByteBuffer.allocate(3 + name.length + rest.length)
                 .put(table)
@@ -183,111 +174,5 @@ public final class GroupRows {
             message.setClassic(ClassicCodec.write(member.classic()));
         }
         return message.build();
-    }
-
-    /** Rebuilds the state from rows. A group's own row must precede its member and offset rows. */
-    public static final class Reader {
-        private GroupsState state = GroupsState.EMPTY;
-
-        /** @throws GroupFormatException if the row is malformed */
-        public void add(byte[] key, byte[] value) throws GroupFormatException {
-            try {
-                ByteBuffer rest = ByteBuffer.wrap(key);
-                byte table = rest.get();
-                switch (table) {
-                    case COUNTERS -> counters(StoredGroupCounters.parseFrom(value));
-                    case GROUPS -> group(name(rest), StoredGroup.parseFrom(value));
-                    case MEMBERS -> member(existing(name(rest)), StoredMember.parseFrom(value));
-                    case OFFSETS -> offset(existing(name(rest)), StoredOffset.parseFrom(value));
-                    case PENDING -> pending(name(rest), StoredPendingOffsets.parseFrom(value));
-                    default -> throw new GroupFormatException("a row belongs to the unknown table " + table);
-                }
-            } catch (InvalidProtocolBufferException | BufferUnderflowException e) {
-                throw new GroupFormatException("cannot parse a group state row: " + e.getMessage());
-            }
-        }
-
-        public GroupsState state() {
-            return state;
-        }
-
-        private static String name(ByteBuffer rest) {
-            byte[] name = new byte[Short.toUnsignedInt(rest.getShort())];
-            rest.get(name);
-            return new String(name, StandardCharsets.UTF_8);
-        }
-
-        private Group existing(String name) throws GroupFormatException {
-            Group group = state.group(name);
-            if (group == null) {
-                throw new GroupFormatException("a member or offset row refers to a missing group");
-            }
-            return group;
-        }
-
-        private void counters(StoredGroupCounters message) {
-            state = new GroupsState(
-                    state.groups(),
-                    state.pending(),
-                    message.getEpochFloor(),
-                    message.getLastTimeMs(),
-                    new MetadataVersion(message.getFencedDirectories(), message.getMetadataVersion()));
-        }
-
-        private void group(String name, StoredGroup message) throws GroupFormatException {
-            List<Rebalance> history = new ArrayList<>();
-            for (StoredRebalance rebalance : message.getHistoryList()) {
-                history.add(GroupValueCodec.read(rebalance));
-            }
-            put(new Group(
-                    name,
-                    message.getEpoch(),
-                    message.getAssignor(),
-                    GroupValueCodec.readTopics(message.getTopicsList()),
-                    TreePMap.empty(),
-                    TreePMap.empty(),
-                    history,
-                    message.getEmptySinceMs(),
-                    message.hasClassic() ? ClassicCodec.read(message.getClassic()) : null));
-        }
-
-        private void member(Group group, StoredMember message) {
-            Member member = new Member(
-                    GroupValueCodec.read(message.getProfile()),
-                    message.getReplacedIdsList(),
-                    message.getJoinEpoch(),
-                    message.getEpoch(),
-                    message.getAway(),
-                    GroupValueCodec.readOwned(message.getAssignedList()),
-                    GroupValueCodec.readOwned(message.getRevokingList()),
-                    GroupValueCodec.read(message.getAwaitedList()),
-                    GroupValueCodec.read(message.getReleasedList()),
-                    message.hasClassic() ? ClassicCodec.read(message.getClassic()) : null);
-            put(group.withMembersAndOffsets(group.members().plus(member.id(), member), group.offsets()));
-        }
-
-        private void offset(Group group, StoredOffset message) {
-            put(group.withMembersAndOffsets(
-                    group.members(),
-                    group.offsets().plus(GroupValueCodec.partition(message), GroupValueCodec.read(message))));
-        }
-
-        private void pending(String name, StoredPendingOffsets message) throws GroupFormatException {
-            if (message.getOffsetsCount() == 0) {
-                throw new GroupFormatException("a row of pending offsets is empty");
-            }
-            List<Pending> offsets = message.getOffsetsList().stream()
-                    .map(stored -> new Pending(
-                            new TransactionKey(stored.getProducerId(), stored.getTransactionNumber()),
-                            GroupValueCodec.read(stored.getOffset())))
-                    .toList();
-            PartitionKey partition =
-                    GroupValueCodec.partition(message.getOffsets(0).getOffset());
-            state = state.with(state.pending().with(new Target(name, partition), offsets));
-        }
-
-        private void put(Group group) {
-            state = state.with(group);
-        }
     }
 }

@@ -64,8 +64,9 @@ public final class DecisionRound {
      * @throws FailureException if the request is rejected; the round is unchanged
      */
     public Result add(GroupRequest request) throws FailureException {
+        state = state.withResident(request.group());
         Decision decision = decide(request);
-        quota.check(state, decision.records(), nowMs);
+        quota.check(state, request.group(), decision.records(), nowMs);
         append(decision.records());
         GroupEvent reason = decision.rebalance();
         if (reason != null) {
@@ -163,5 +164,30 @@ public final class DecisionRound {
             records.addAll(more);
             state = state.apply(more, nowMs);
         }
+    }
+
+    /**
+     * Returns the requests that remove what a group without members no longer needs: expired offsets, and those of
+     * deleted topics. Thread-safe.
+     *
+     * @param logTimeMs the time by which offsets expire
+     */
+    public static List<GroupRequest> cleanUp(
+            Group group, GroupSettings settings, TopicCatalog catalog, long logTimeMs) {
+        List<GroupRequest> requests = new ArrayList<>();
+        if (!group.members().isEmpty()) {
+            return requests;
+        }
+        if (!OffsetDecider.removeForDeletedTopics(group, catalog).isEmpty()) {
+            requests.add(new GroupRequest.CheckTopics(group.name()));
+        }
+        long cutoffMs = logTimeMs - settings.offsetRetentionMs();
+        if (group.emptySinceMs() <= cutoffMs
+                && (group.offsets().isEmpty()
+                        || !requests.isEmpty()
+                        || group.offsets().values().stream().anyMatch(offset -> offset.committedAtMs() <= cutoffMs))) {
+            requests.add(new GroupRequest.ExpireOffsets(group.name(), logTimeMs));
+        }
+        return requests;
     }
 }

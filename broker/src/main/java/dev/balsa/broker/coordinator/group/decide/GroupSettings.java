@@ -6,7 +6,9 @@ package dev.balsa.broker.coordinator.group.decide;
  * @param offsetRetentionMs an empty group's offsets expire this long after the last member left or after their commit,
  *     whichever is later
  * @param maxMembers per group
- * @param maxStateBytes the heap for the groups of one partition of the group topic
+ * @param maxStateBytes the heap for the active groups of one partition of the group topic
+ * @param maxStoredBytes the size of all groups of one partition, by {@code Group.sizeBytes}
+ * @param cacheBytes the heap for the groups without members of one partition
  */
 public record GroupSettings(
         int minSessionTimeoutMs,
@@ -16,7 +18,9 @@ public record GroupSettings(
         int defaultRebalanceTimeoutMs,
         long offsetRetentionMs,
         int maxMembers,
-        long maxStateBytes) {
+        long maxStateBytes,
+        long maxStoredBytes,
+        long cacheBytes) {
     public static final int MAX_OFFSETS_PER_COMMIT = 10_000;
     public static final int MAX_METADATA_BYTES = 4_096;
     /** A commit must fit into one log entry. */
@@ -42,5 +46,7 @@ public record GroupSettings(
             /* defaultRebalanceTimeoutMs= */ 300_000,
             /* offsetRetentionMs= */ 7L * 24 * 60 * 60 * 1_000,
             /* maxMembers= */ 2_000,
-            /* maxStateBytes= */ 16L << 20);
+            /* maxStateBytes= */ 16L << 20,
+            /* maxStoredBytes= */ 256L << 20,
+            /* cacheBytes= */ 2L << 20);
 }

@@ -10,23 +10,26 @@ import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Limit;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the heap that the groups of one partition of the group topic take. Over the limit, requests that would add
- * members, subscriptions, offsets or metadata are rejected; existing members keep working. Measuring visits the whole
- * state, so it is repeated only after enough growth, and the limit may be exceeded by an eighth. Event loop only.
+ * Limits the heap and the storage that the groups of one partition of the group topic take. Over a limit, requests that
+ * would add groups, members, subscriptions, offsets or metadata are rejected; existing members keep working. Cached
+ * groups without members do not count toward the heap. Measuring the heap visits the whole state, so it is repeated
+ * only after enough growth, and that limit may be exceeded by an eighth. Event loop only, except for {@link
+ * #usedBytes}.
  */
 public final class GroupsQuota {
-    private static final long GROUP_BYTES = 512;
+    private static final long GROUP_BYTES = Group.BASE_BYTES;
     private static final long MEMBER_BYTES = 1_024;
     private static final long MIN_OPAQUE_BYTES = 4_096;
-    private static final long REBALANCE_BYTES = 512;
+    private static final long REBALANCE_BYTES = Group.REBALANCE_BYTES;
     /** An offset, an assigned partition or a subscribed topic, without its text. */
-    private static final long ENTRY_BYTES = 128;
+    private static final long ENTRY_BYTES = Group.ENTRY_BYTES;
 
     /** Pending offsets per committed one that are always admitted, so that running processors keep working. */
     private static final int EXEMPT_PENDING = 2;
@@ -35,33 +38,66 @@ public final class GroupsQuota {
     /** Removals are not tracked, so a full state is measured again after this time. */
     private static final long FULL_RECHECK_MS = 1_000;
 
+    private static final long REPORT_INTERVAL_MS = 5_000;
+
+    private final GroupSettings settings;
     private final long limitBytes;
     private long grownBytes;
     private long measuredAtMs;
-    private boolean isFull;
+    private volatile long usedBytes;
 
-    public GroupsQuota(long limitBytes) {
-        this.limitBytes = limitBytes;
+    public GroupsQuota(GroupSettings settings) {
+        this.settings = settings;
+        this.limitBytes = settings.maxStateBytes();
         // Forces the first measurement.
         this.grownBytes = limitBytes;
     }
 
-    /** @throws FailureException {@code GROUP_FULL} if the records enlarge a state that is over the limit */
-    void check(GroupsState state, List<GroupRecord> records, long nowMs) throws FailureException {
+    /** The heap at the last measurement. */
+    public long usedBytes() {
+        return usedBytes;
+    }
+
+    /** Keeps {@link #usedBytes} current while no request makes the state grow. */
+    public void refresh(GroupsState state, long nowMs) {
+        if ((grownBytes > 0 || usedBytes > 0) && Math.abs(nowMs - measuredAtMs) >= REPORT_INTERVAL_MS) {
+            measure(state, nowMs);
+        }
+    }
+
+    /** @throws FailureException {@code GROUP_FULL} if the records enlarge a state that is over a limit */
+    void check(GroupsState state, String group, List<GroupRecord> records, long nowMs) throws FailureException {
         if (growth(state, records) == 0) {
             return;
         }
-        if (grownBytes >= limitBytes / MEASUREMENTS_PER_LIMIT || (isFull && nowMs - measuredAtMs >= FULL_RECHECK_MS)) {
-            isFull = sizeBytes(state) >= limitBytes;
-            grownBytes = 0;
-            measuredAtMs = nowMs;
+        // Existing groups may go on growing, up to twice the limit.
+        if (state.groups().sizes().bytes() / (state.group(group) == null ? 1 : 2) >= settings.maxStoredBytes()) {
+            throw Limit.STORED_GROUPS
+                    .failure(ErrorReason.GROUP_FULL, "this group's coordinator has no room for more groups or offsets")
+                    .toException();
         }
-        if (isFull) {
+        if (grownBytes >= limitBytes / MEASUREMENTS_PER_LIMIT
+                || (usedBytes >= limitBytes && nowMs - measuredAtMs >= FULL_RECHECK_MS)) {
+            measure(state, nowMs);
+        }
+        if (usedBytes >= limitBytes) {
+            throw Limit.GROUP_MEMORY
+                    .failure(
+                            ErrorReason.GROUP_FULL,
+                            "the groups that share this group's coordinator use all of its " + limitBytes
+                                    + " bytes of memory")
+                    .toException();
+        }
+        if (state.group(group) == null && state.groups().sizes().idleBytes() >= limitBytes + settings.cacheBytes()) {
             throw GroupErrors.failure(
-                    ErrorReason.GROUP_FULL,
-                    "the groups that share this group's coordinator use all of its " + limitBytes
-                            + " bytes of memory; delete unused groups, or give the brokers a larger heap");
+                    ErrorReason.THROTTLED, "new groups arrive faster than the coordinator saves them; retry shortly");
         }
+    }
+
+    private void measure(GroupsState state, long nowMs) {
+        usedBytes = sizeBytes(state);
+        grownBytes = 0;
+        measuredAtMs = nowMs;
     }
 
     /** Counts records that are about to be applied to the state. */
@@ -155,7 +191,7 @@ public final class GroupsQuota {
         return Math.max(MIN_OPAQUE_BYTES, bytes);
     }
 
-    private static long sizeBytes(GroupsState state) {
+    private long sizeBytes(GroupsState state) {
         long bytes = 0;
         for (Map<PartitionKey, List<Pending>> group : state.pending().byGroup().values()) {
             bytes += GROUP_BYTES;
@@ -165,14 +201,11 @@ public final class GroupsQuota {
                 }
             }
         }
-        for (Map.Entry<String, Group> entry : state.groups().entrySet()) {
-            Group group = entry.getValue();
-            bytes += GROUP_BYTES
-                    + REBALANCE_BYTES * group.history().size()
-                    + ENTRY_BYTES * group.topics().size();
-            for (Map.Entry<PartitionKey, CommittedOffset> offset :
-                    group.offsets().entrySet()) {
-                bytes += sizeBytes(offset.getValue());
+        long largestIdleBytes = 0;
+        bytes += state.groups().sizes().activeBytes();
+        for (Group group : state.groups().resident()) {
+            if (group.members().isEmpty()) {
+                largestIdleBytes = Math.max(largestIdleBytes, group.sizeBytes());
             }
             for (Map.Entry<String, Member> named : group.members().entrySet()) {
                 Member member = named.getValue();
@@ -187,7 +220,8 @@ public final class GroupsQuota {
                 }
             }
         }
-        return bytes;
+        // A group is read as a whole, so one that exceeds the cache counts even without members.
+        return bytes + (largestIdleBytes > settings.cacheBytes() ? largestIdleBytes : 0);
     }
 
     private static long sizeBytes(CommittedOffset offset) {

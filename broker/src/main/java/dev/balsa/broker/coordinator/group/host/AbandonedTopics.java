@@ -42,7 +42,7 @@ final class AbandonedTopics {
         Map<String, Map<UUID, Long>> previous = new HashMap<>(sinceMs);
         sinceMs.clear();
         List<GroupRequest> requests = new ArrayList<>();
-        for (Group group : state.groups().values()) {
+        for (Group group : state.groups().resident()) {
             if (!group.members().isEmpty()) {
                 Set<UUID> topics = scan(group, previous.getOrDefault(group.name(), Map.of()), logTimeMs);
                 if (!topics.isEmpty()) {

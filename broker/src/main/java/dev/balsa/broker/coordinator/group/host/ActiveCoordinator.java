@@ -3,6 +3,7 @@ package dev.balsa.broker.coordinator.group.host;
 import dev.balsa.broker.coordinator.group.decide.DecisionRound;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.GroupsQuota;
+import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupEvent.Cause;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
@@ -12,6 +13,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.replication.statemachine.Request;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
+import dev.balsa.broker.replication.statemachine.TableSweep;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.ArrayList;
@@ -42,6 +44,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private final OfferedIds offeredIds = new OfferedIds();
     private final RequestOrder order = new RequestOrder();
     private final AbandonedTopics abandoned;
+    private final TableSweep<Group, GroupRequest> emptyGroups;
     private final MarkerWaiters markerWaiters = new MarkerWaiters();
 
     /** Timers pause while their earlier requests are pending, which bounds the queue. */
@@ -59,7 +62,13 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         this.group = group;
         this.dependencies = dependencies;
         this.abandoned = new AbandonedTopics(dependencies.settings().offsetRetentionMs());
-        this.quota = new GroupsQuota(dependencies.settings().maxStateBytes());
+        this.quota = new GroupsQuota(dependencies.settings());
+        this.emptyGroups = new TableSweep<>(
+                dependencies.worker(),
+                group::execute,
+                dependencies.settings().offsetRetentionMs(),
+                dependencies.clock().nanos(),
+                this::submit);
         this.incremental = new IncrementalHeartbeats(runtime.state());
         this.classicPhases = new ClassicPhases(runtime.state());
         this.sessions = new MemberSessions(runtime.state(), dependencies.clock().nanos());
@@ -177,6 +186,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         classicWaiters.renew(sessions);
         markerWaiters.tick(nowNanos);
         heartbeats.tick(runtime.state(), nowNanos);
+        quota.refresh(runtime.latestState(), dependencies.wallClock().millis());
         if (pendingInternal > 0) {
             return;
         }
@@ -192,34 +202,39 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         }
         if (elapsedNanos - offsetsCheckedNanos >= OFFSET_CHECK_NANOS) {
             offsetsCheckedNanos = elapsedNanos;
-            expireOffsets(runtime.state());
+            submit(abandoned.expired(runtime.state(), expiryMs()));
+        }
+        if (emptyGroups.isDue(nowNanos)) {
+            long logTimeMs = expiryMs();
+            TopicCatalog catalog = dependencies.topics().catalog();
+            emptyGroups.step(
+                    nowNanos,
+                    runtime.state().groups(),
+                    empty -> DecisionRound.cleanUp(empty, dependencies.settings(), catalog, logTimeMs));
         }
     }
 
-    /** Rebalances the groups whose topics were created, deleted or expanded. */
+    /** The heap that the groups take, as of a few seconds ago. Thread-safe. */
+    long usedBytes() {
+        return quota.usedBytes();
+    }
+
+    /** Rebalances the groups whose topics were created, deleted or expanded. The expiry pass checks evicted groups. */
     void checkTopics() {
         isTopicCheckDue = pendingInternal > 0;
         if (!isTopicCheckDue) {
-            submit(runtime.latestState().groups().keySet().stream()
-                    .map(GroupRequest.CheckTopics::new)
+            submit(runtime.latestState().groups().resident().stream()
+                    .map(resident -> new GroupRequest.CheckTopics(resident.name()))
                     .toList());
         }
     }
 
-    private void expireOffsets(GroupsState state) {
-        long logTimeMs = dependencies
+    private long expiryMs() {
+        return dependencies
                 .retention()
                 .clock()
                 .now()
                 .expiryMs(dependencies.settings().offsetRetentionMs());
-        List<GroupRequest> expired = new ArrayList<>(abandoned.expired(state, logTimeMs));
-        for (Group candidate : state.groups().values()) {
-            if (candidate.members().isEmpty()
-                    && candidate.emptySinceMs() + dependencies.settings().offsetRetentionMs() <= logTimeMs) {
-                expired.add(new GroupRequest.ExpireOffsets(candidate.name(), logTimeMs));
-            }
-        }
-        submit(expired);
     }
 
     private void submit(List<? extends GroupRequest> requests) {

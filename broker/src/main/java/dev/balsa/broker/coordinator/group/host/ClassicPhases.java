@@ -17,7 +17,7 @@ final class ClassicPhases {
     private final Map<String, Timer> timers = new LinkedHashMap<>();
 
     ClassicPhases(GroupsState state) {
-        state.groups().keySet().forEach(name -> onChanged(name, state, 0));
+        state.groups().resident().forEach(group -> onChanged(group.name(), state, 0));
     }
 
     /** @param elapsedNanos as counted by {@link MemberSessions} */

@@ -12,6 +12,7 @@ import dev.balsa.broker.coordinator.group.state.PendingOffsets;
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.metadata.TransactionParticipant;
@@ -58,12 +59,19 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
     private final Runnable topicListener = this::onTopicsChanged;
     private final TransactionFence fence = new TransactionFence();
 
-    /** Event loop only. */
-    private @Nullable ActiveCoordinator active;
+    private final Rejections rejections;
+    /** Written on the event loop. */
+    private volatile @Nullable ActiveCoordinator active;
 
-    GroupCoordinator(int partition, RaftGroup group, CoordinatorDependencies dependencies, StoredGroups store) {
+    GroupCoordinator(
+            int partition,
+            RaftGroup group,
+            CoordinatorDependencies dependencies,
+            StoredGroups store,
+            Rejections rejections) {
         super(partition, group, dependencies.leadership());
         this.dependencies = dependencies;
+        this.rejections = rejections;
         this.runtime = new StateMachineRuntime<>(
                 group,
                 new Machine(),
@@ -80,6 +88,12 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
     /** The committed state of this replica, which may be stale. */
     public GroupsState state() {
         return runtime.state();
+    }
+
+    /** The heap that counts toward the limit. Only a leader measures it. */
+    long usedBytes() {
+        ActiveCoordinator leader = active;
+        return leader == null ? 0 : leader.usedBytes();
     }
 
     /**
@@ -103,6 +117,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
             GroupRequest request, int sequence, int sizeBytes, int maxWaitMs, long deadlineNanos) {
         CoordinatorRequest pending = new CoordinatorRequest(
                 request, sequence, sizeBytes, TimeUnit.MILLISECONDS.toNanos(maxWaitMs), deadlineNanos);
+        pending.countRejection(rejections);
         runtime.submit(pending);
         return pending.reply();
     }
@@ -126,6 +141,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
                     var command = new CoordinatorRequest(request, watch, sizeBytes, deadlineNanos);
                     return awaitMarkers(pending -> canCompare(request, pending), deadlineNanos)
                             .thenCompose(_ -> {
+                                command.countRejection(rejections);
                                 runtime.submit(command);
                                 return command.reply();
                             });

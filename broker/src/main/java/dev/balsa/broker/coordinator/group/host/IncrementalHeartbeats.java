@@ -85,7 +85,7 @@ final class IncrementalHeartbeats {
     private final Map<MemberKey, Client> clients = new HashMap<>();
 
     IncrementalHeartbeats(GroupsState state) {
-        for (Group group : state.groups().values()) {
+        for (Group group : state.groups().resident()) {
             if (group.classic() == null) {
                 for (Map.Entry<String, Member> member : group.members().entrySet()) {
                     Client client = new Client(member.getValue().epoch());

@@ -36,9 +36,9 @@ final class MemberSessions {
 
     MemberSessions(GroupsState state, long nowNanos) {
         tickedNanos = nowNanos;
-        for (Map.Entry<String, Group> entry : state.groups().entrySet()) {
-            for (Map.Entry<String, Member> member : entry.getValue().members().entrySet()) {
-                MemberKey key = new MemberKey(entry.getKey(), member.getKey());
+        for (Group group : state.groups().resident()) {
+            for (Map.Entry<String, Member> member : group.members().entrySet()) {
+                MemberKey key = new MemberKey(group.name(), member.getKey());
                 lastHeartbeatNanos.put(key, 0L);
                 trackRevocations(key, member.getValue());
             }
@@ -195,7 +195,7 @@ final class MemberSessions {
     }
 
     static @Nullable Member member(GroupsState state, String group, String memberId) {
-        Group known = state.group(group);
+        Group known = state.groups().getResident(group);
         return known == null ? null : known.member(memberId);
     }
 }

@@ -1,54 +1,60 @@
 package dev.balsa.broker.coordinator.group.host;
 
-import dev.balsa.broker.coordinator.group.codec.GroupFormatException;
+import dev.balsa.broker.coordinator.group.codec.GroupReader;
 import dev.balsa.broker.coordinator.group.codec.GroupRows;
+import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.replication.statemachine.CachedState;
+import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
-import dev.balsa.broker.replication.statemachine.StoredState;
 import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
 import dev.balsa.broker.replication.store.StateStore;
-import dev.balsa.broker.replication.store.StateStore.Family;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Persists the consumer groups of one coordinator partition as {@link GroupRows}. */
-public final class StoredGroups extends StoredState<GroupsState> {
+public final class StoredGroups extends CachedState<GroupsState, Group> {
     private final byte[] prefix;
-    private final byte[] appliedKey;
 
-    public StoredGroups(StateStore store, SnapshotFiles snapshots, RaftGroupId group) {
-        super(store, snapshots, group, GroupsState.EMPTY);
+    /** @param cacheBytes the heap for groups without members */
+    public StoredGroups(StateStore store, SnapshotFiles snapshots, RaftGroupId group, long cacheBytes) {
+        super(store, snapshots, group, GroupsState.EMPTY, cacheBytes);
         this.prefix = StateKeys.group(group);
-        this.appliedKey = StateKeys.applied(group);
+    }
+
+    @Override
+    protected CachedTable<Group> table(GroupsState state) {
+        return state.groups();
+    }
+
+    @Override
+    protected GroupsState withTable(GroupsState state, CachedTable<Group> groups) {
+        return state.with(groups);
     }
 
     @Override
     protected void diff(GroupsState before, GroupsState after, RowWriter rows) {
-        GroupRows.diff(before, after, row -> {
-            byte[] suffix = GroupRows.key(row);
-            byte[] key = ByteBuffer.allocate(prefix.length + suffix.length)
-                    .put(prefix)
-                    .put(suffix)
-                    .array();
-            rows.write(key, GroupRows.value(row, after));
-        });
+        GroupRows.diff(
+                before,
+                after,
+                row -> rows.write(StateKeys.concat(prefix, GroupRows.key(row)), GroupRows.value(row, after)));
     }
 
     @Override
     protected GroupsState read(StateRows rows, long index) throws IOException {
-        GroupRows.Reader reader = new GroupRows.Reader();
-        rows.scan(Family.META, prefix, (key, value) -> {
-            try {
-                if (!Arrays.equals(key, appliedKey)) {
-                    reader.add(Arrays.copyOfRange(key, prefix.length, key.length), value);
-                }
-            } catch (GroupFormatException e) {
-                throw new IOException("the state database holds unreadable consumer groups: " + e.getMessage(), e);
-            }
-        });
-        return reader.state();
+        return new GroupReader(rows, prefix).readAll(loader(GroupsState.WEIGHER));
+    }
+
+    @Override
+    protected @Nullable Group readValue(StateRows rows, String name) throws IOException {
+        return new GroupReader(rows, prefix).read(name);
+    }
+
+    @Override
+    protected List<String> readNames(StateRows rows, String after, int limit) throws IOException {
+        return new GroupReader(rows, prefix).namesAfter(after, limit);
     }
 }

@@ -21,6 +21,7 @@ import org.pcollections.TreePMap;
  * @param history rebalances, newest first, at most {@link #MAX_HISTORY}
  * @param emptySinceMs when the last member left, or the creation time if there never was one
  * @param classic null unless the current or last members use the classic protocol
+ * @param metadataChars the total length of the offsets' metadata
  */
 public record Group(
         String name,
@@ -31,8 +32,14 @@ public record Group(
         TreePMap<PartitionKey, CommittedOffset> offsets,
         List<Rebalance> history,
         long emptySinceMs,
-        @Nullable ClassicGroup classic) {
+        @Nullable ClassicGroup classic,
+        long metadataChars) {
     public static final int MAX_HISTORY = 50;
+    /** Estimates of the heap for a group, for a rebalance, and for an offset, partition or topic without its text. */
+    public static final long BASE_BYTES = 512;
+
+    public static final long REBALANCE_BYTES = 512;
+    public static final long ENTRY_BYTES = 128;
 
     public Group {
         topics = Collections.unmodifiableSortedMap(new TreeMap<>(topics));
@@ -40,7 +47,8 @@ public record Group(
     }
 
     static Group empty(String name, long epoch, long nowMs) {
-        return new Group(name, epoch, "", new TreeMap<>(), TreePMap.empty(), TreePMap.empty(), List.of(), nowMs, null);
+        return new Group(
+                name, epoch, "", new TreeMap<>(), TreePMap.empty(), TreePMap.empty(), List.of(), nowMs, null, 0);
     }
 
     public @Nullable Member member(String id) {
@@ -68,6 +76,14 @@ public record Group(
         return null;
     }
 
+    /** An estimate of the heap that the group retains without its members. Takes constant time. */
+    public long sizeBytes() {
+        return BASE_BYTES
+                + REBALANCE_BYTES * history.size()
+                + ENTRY_BYTES * (topics.size() + offsets.size())
+                + metadataChars;
+    }
+
     /** Whether every member has reached its target assignment. */
     public boolean isReconciled() {
         return classic == null
@@ -82,7 +98,12 @@ public record Group(
 
     public Group withMembersAndOffsets(
             TreePMap<String, Member> loadedMembers, TreePMap<PartitionKey, CommittedOffset> loadedOffsets) {
-        return new Group(name, epoch, assignor, topics, loadedMembers, loadedOffsets, history, emptySinceMs, classic);
+        long chars = 0;
+        for (Map.Entry<PartitionKey, CommittedOffset> entry : loadedOffsets.entrySet()) {
+            chars += entry.getValue().metadata().length();
+        }
+        return new Group(
+                name, epoch, assignor, topics, loadedMembers, loadedOffsets, history, emptySinceMs, classic, chars);
     }
 
     /** @throws IllegalStateException if this is not a classic group */
@@ -104,7 +125,8 @@ public record Group(
     }
 
     Group withClassic(@Nullable ClassicGroup changed) {
-        return new Group(name, epoch, assignor, topics, members, offsets, history, emptySinceMs, changed);
+        return new Group(
+                name, epoch, assignor, topics, members, offsets, history, emptySinceMs, changed, metadataChars);
     }
 
     /** Adds to the latest rebalance the figures that a classic group knows only at its end. */
@@ -119,7 +141,16 @@ public record Group(
 
     Group withEpoch(long newEpoch) {
         return new Group(
-                name, Math.max(epoch, newEpoch), assignor, topics, members, offsets, history, emptySinceMs, classic);
+                name,
+                Math.max(epoch, newEpoch),
+                assignor,
+                topics,
+                members,
+                offsets,
+                history,
+                emptySinceMs,
+                classic,
+                metadataChars);
     }
 
     Group withMember(Member member) {
@@ -127,19 +158,40 @@ public record Group(
     }
 
     Group withMembers(TreePMap<String, Member> changed) {
-        return new Group(name, epoch, assignor, topics, changed, offsets, history, emptySinceMs, classic);
+        return new Group(
+                name, epoch, assignor, topics, changed, offsets, history, emptySinceMs, classic, metadataChars);
     }
 
     Group emptiedAt(long nowMs) {
-        return new Group(name, epoch, assignor, topics, members, offsets, history, nowMs, classic);
+        return new Group(name, epoch, assignor, topics, members, offsets, history, nowMs, classic, metadataChars);
     }
 
-    Group withOffsets(TreePMap<PartitionKey, CommittedOffset> changed) {
-        return new Group(name, epoch, assignor, topics, members, changed, history, emptySinceMs, classic);
+    /** @param changes a null value removes the partition's offset */
+    Group withOffsets(Map<PartitionKey, @Nullable CommittedOffset> changes) {
+        TreePMap<PartitionKey, CommittedOffset> changed = offsets;
+        long chars = metadataChars;
+        for (Map.Entry<PartitionKey, @Nullable CommittedOffset> change : changes.entrySet()) {
+            CommittedOffset before = changed.get(change.getKey());
+            CommittedOffset after = change.getValue();
+            chars += (after == null ? 0 : after.metadata().length())
+                    - (before == null ? 0 : before.metadata().length());
+            changed = after == null ? changed.minus(change.getKey()) : changed.plus(change.getKey(), after);
+        }
+        return new Group(name, epoch, assignor, topics, members, changed, history, emptySinceMs, classic, chars);
     }
 
     Group withAssignment(String usedAssignor, SortedMap<UUID, Integer> coveredTopics) {
-        return new Group(name, epoch, usedAssignor, coveredTopics, members, offsets, history, emptySinceMs, classic);
+        return new Group(
+                name,
+                epoch,
+                usedAssignor,
+                coveredTopics,
+                members,
+                offsets,
+                history,
+                emptySinceMs,
+                classic,
+                metadataChars);
     }
 
     Group withRebalance(Rebalance rebalance) {
@@ -159,6 +211,7 @@ public record Group(
     }
 
     private Group withHistory(List<Rebalance> changed) {
-        return new Group(name, epoch, assignor, topics, members, offsets, changed, emptySinceMs, classic);
+        return new Group(
+                name, epoch, assignor, topics, members, offsets, changed, emptySinceMs, classic, metadataChars);
     }
 }

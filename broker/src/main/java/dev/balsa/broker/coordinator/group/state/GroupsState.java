@@ -16,33 +16,50 @@ import dev.balsa.broker.coordinator.group.state.GroupRecord.RebalanceRecorded;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.TransactionEnded;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Pending;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets.Target;
+import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.broker.replication.time.ClusterTime;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.pcollections.TreePMap;
 
 /**
  * The immutable state of all groups in one partition of the group topic.
  *
- * @param groups by name
+ * @param groups by name; those with members are always in the heap
  * @param epochFloor the highest epoch of any deleted group; a recreated group starts above it, which fences former
  *     members
  * @param lastTimeMs the latest record timestamp; decreases only after a wrong clock
  * @param metadataVersion the metadata that a leader must reach before it handles requests
  */
 public record GroupsState(
-        TreePMap<String, Group> groups,
+        CachedTable<Group> groups,
         PendingOffsets pending,
         long epochFloor,
         long lastTimeMs,
         MetadataVersion metadataVersion) {
+    public static final CachedTable.Weigher<Group> WEIGHER = new CachedTable.Weigher<>() {
+        @Override
+        public long sizeBytes(Group group) {
+            return group.sizeBytes();
+        }
+
+        @Override
+        public boolean isIdle(Group group) {
+            return group.members().isEmpty();
+        }
+    };
     public static final GroupsState EMPTY =
-            new GroupsState(TreePMap.empty(), PendingOffsets.EMPTY, 0, 0, MetadataVersion.NONE);
+            new GroupsState(CachedTable.empty(WEIGHER), PendingOffsets.EMPTY, 0, 0, MetadataVersion.NONE);
 
     public @Nullable Group group(String name) {
         return groups.get(name);
+    }
+
+    /** Returns an equal state in which looking up this group does not read the state database. */
+    public GroupsState withResident(String name) {
+        return name.isEmpty() || groups.getResident(name) != null ? this : with(groups.withResident(name));
     }
 
     /** Returns the group, or a new empty one. */
@@ -60,7 +77,7 @@ public record GroupsState(
         long nextTimeMs = timeMs > 0 ? ClusterTime.next(lastTimeMs, timeMs) : lastTimeMs;
         GroupsState state = new GroupsState(groups, pending, epochFloor, nextTimeMs, metadataVersion);
         for (GroupRecord record : records) {
-            state = state.apply(record);
+            state = state.withResident(record.group()).apply(record);
         }
         return state;
     }
@@ -72,7 +89,7 @@ public record GroupsState(
             case GroupRemoved removed -> {
                 Group group = existing(removed);
                 yield new GroupsState(
-                        groups.minus(group.name()),
+                        groups.with(group.name(), null),
                         pending,
                         Math.max(epochFloor, group.epoch()),
                         lastTimeMs,
@@ -100,7 +117,11 @@ public record GroupsState(
     }
 
     public GroupsState with(Group group) {
-        return new GroupsState(groups.plus(group.name(), group), pending, epochFloor, lastTimeMs, metadataVersion);
+        return with(groups.with(group.name(), group));
+    }
+
+    public GroupsState with(CachedTable<Group> changed) {
+        return new GroupsState(changed, pending, epochFloor, lastTimeMs, metadataVersion);
     }
 
     public GroupsState with(PendingOffsets changed) {
@@ -193,10 +214,10 @@ public record GroupsState(
 
     private Group commit(String name, Map<PartitionKey, CommittedOffset> committed) {
         Group group = groupOrNew(name, lastTimeMs);
-        TreePMap<PartitionKey, CommittedOffset> offsets = group.offsets();
+        Map<PartitionKey, @Nullable CommittedOffset> offsets = new LinkedHashMap<>();
         for (Map.Entry<PartitionKey, CommittedOffset> entry : committed.entrySet()) {
             CommittedOffset offset = entry.getValue();
-            offsets = offsets.plus(
+            offsets.put(
                     entry.getKey(),
                     new CommittedOffset(
                             offset.offset(),
@@ -211,10 +232,8 @@ public record GroupsState(
     }
 
     private static Group removeOffsets(Group group, OffsetsRemoved removed) {
-        TreePMap<PartitionKey, CommittedOffset> offsets = group.offsets();
-        for (PartitionKey partition : removed.partitions()) {
-            offsets = offsets.minus(partition);
-        }
+        Map<PartitionKey, @Nullable CommittedOffset> offsets = new LinkedHashMap<>();
+        removed.partitions().forEach(partition -> offsets.put(partition, null));
         return group.withOffsets(offsets);
     }
 }

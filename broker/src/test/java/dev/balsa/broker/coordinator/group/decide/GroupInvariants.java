@@ -4,17 +4,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.coordinator.group.codec.GroupFormatException;
-import dev.balsa.broker.coordinator.group.codec.GroupRows;
+import dev.balsa.broker.coordinator.group.host.StoredGroups;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
-import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.List;
+import dev.balsa.broker.replication.statemachine.Checkpoint;
+import dev.balsa.broker.replication.store.MemoryStateStore;
+import dev.balsa.broker.testing.TestState;
+import dev.balsa.raft.RaftGroupId;
+import java.io.IOException;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -32,10 +32,13 @@ final class GroupInvariants {
                 unmovedPartitionsAreUntouched(before, after, context);
             }
         }
-        assertEquals(coordinator.state, coordinator.follower, context + ": the follower differs");
         assertEquals(
-                coordinator.state,
-                reloaded(coordinator.state),
+                TestState.content(coordinator.state),
+                TestState.content(coordinator.follower),
+                context + ": the follower differs");
+        assertEquals(
+                TestState.content(coordinator.state),
+                TestState.content(reloaded(coordinator.state)),
                 context + ": the state does not survive a round trip through rows");
     }
 
@@ -96,22 +99,13 @@ final class GroupInvariants {
     }
 
     static GroupsState reloaded(GroupsState state) {
-        TreeMap<byte[], byte[]> rows = new TreeMap<>(java.util.Arrays::compareUnsigned);
-        List<GroupRows.Row> names = new ArrayList<>();
-        GroupRows.diff(GroupsState.EMPTY, state, names::add);
-        Iterator<GroupRows.Row> all = names.iterator();
-        while (all.hasNext()) {
-            GroupRows.Row row = all.next();
-            rows.put(GroupRows.key(row), Objects.requireNonNull(GroupRows.value(row, state)));
+        MemoryStateStore memory = new MemoryStateStore();
+        RaftGroupId id = new RaftGroupId(1);
+        try {
+            new StoredGroups(memory, TestState.snapshots(), id, TestState.CACHE_BYTES).save(new Checkpoint<>(1, state));
+            return new StoredGroups(memory, TestState.snapshots(), id, TestState.CACHE_BYTES).load();
+        } catch (IOException e) {
+            throw new AssertionError(e);
         }
-        GroupRows.Reader reader = new GroupRows.Reader();
-        rows.forEach((key, value) -> {
-            try {
-                reader.add(key, value);
-            } catch (GroupFormatException e) {
-                throw new AssertionError(e);
-            }
-        });
-        return reader.state();
     }
 }

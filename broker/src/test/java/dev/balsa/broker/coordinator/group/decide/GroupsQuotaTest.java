@@ -7,12 +7,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.testing.Copy;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class GroupsQuotaTest {
     private static final int LIMIT_BYTES = 1 << 20;
     private static final int METADATA_BYTES = 4_000;
+    private static final GroupSettings SMALL = Copy.of(GroupSettings.DEFAULT)
+            .with(GroupSettings::maxStateBytes, LIMIT_BYTES)
+            .with(GroupSettings::maxStoredBytes, LIMIT_BYTES)
+            .build();
 
     private final TestCoordinator coordinator = new TestCoordinator(new FixedTopics().with("orders", 1));
 
@@ -22,14 +28,14 @@ class GroupsQuotaTest {
     }
 
     private void fill() {
-        coordinator.quota = new GroupsQuota(LIMIT_BYTES);
+        coordinator.quota = new GroupsQuota(SMALL);
         FailureException full = assertThrows(FailureException.class, () -> {
             for (int group = 0; group < 1.2 * LIMIT_BYTES / METADATA_BYTES; group++) {
                 coordinator.handle(commit(group, 1));
             }
         });
         assertEquals(ErrorReason.GROUP_FULL, full.failure().reason());
-        assertTrue(coordinator.state.groups().size() > 0.8 * LIMIT_BYTES / METADATA_BYTES);
+        assertTrue(coordinator.state.groups().sizes().count() > 0.8 * LIMIT_BYTES / METADATA_BYTES);
     }
 
     @Test
@@ -40,12 +46,12 @@ class GroupsQuotaTest {
     }
 
     @Test
-    void fullCoordinatorAcceptsFewPendingOffsetsOfExistingGroups() throws FailureException {
+    void fullCoordinatorAcceptsPendingOffsetsOfExistingGroups() throws FailureException {
         fill();
         assertThrows(FailureException.class, () -> coordinator.handle(inTransaction(1, commit(-1, 1))));
         coordinator.handle(inTransaction(1, commit(0, 2)));
         coordinator.handle(inTransaction(2, commit(0, 3)));
-        assertThrows(FailureException.class, () -> coordinator.handle(inTransaction(3, commit(0, 4))));
+
         assertTrue(coordinator
                 .handle(new GroupRequest.EndTransaction(new TransactionKey(7, 1), true))
                 .writes());
@@ -53,13 +59,47 @@ class GroupsQuotaTest {
 
     @Test
     void pendingOffsetsCountTowardTheLimit() {
-        coordinator.quota = new GroupsQuota(LIMIT_BYTES);
+        coordinator.quota = new GroupsQuota(SMALL);
         FailureException full = assertThrows(FailureException.class, () -> {
             for (int group = 0; group < 1.2 * LIMIT_BYTES / METADATA_BYTES; group++) {
                 coordinator.handle(inTransaction(1, commit(group, 1)));
             }
         });
-        assertEquals(ErrorReason.GROUP_FULL, full.failure().reason());
+        assertEquals("group-memory", full.failure().metadata().get("limit"));
+    }
+
+    @Test
+    void fullHeapAcceptsFewPendingOffsetsAndRecoversWhenMembersLeave() throws FailureException {
+        coordinator.handle(commit(0, 1));
+        coordinator.quota = new GroupsQuota(
+                Copy.of(SMALL).with(GroupSettings::maxStateBytes, 20_000).build());
+        List<String> members = new ArrayList<>();
+        FailureException full = assertThrows(FailureException.class, () -> {
+            while (members.size() < 100) {
+                coordinator.handle(TestCoordinator.join("m" + members.size(), "orders"));
+                members.add("m" + members.size());
+            }
+        });
+        assertEquals("group-memory", full.failure().metadata().get("limit"));
+        assertTrue(coordinator.quota.usedBytes() >= 20_000);
+        coordinator.handle(coordinator.confirm("m0"));
+        coordinator.handle(inTransaction(1, commit(0, 2)));
+        coordinator.handle(inTransaction(2, commit(0, 3)));
+        assertThrows(FailureException.class, () -> coordinator.handle(inTransaction(3, commit(0, 4))));
+
+        coordinator.handleAll(members.stream().map(TestCoordinator::leave).toList());
+        coordinator.nowMs += 5_000;
+        coordinator.quota.refresh(coordinator.state, coordinator.nowMs);
+        assertTrue(coordinator.quota.usedBytes() < 16_000);
+        assertTrue(coordinator.handle(TestCoordinator.join("again", "orders")).writes());
+    }
+
+    @Test
+    void abandonedGroupsDoNotLockOutAnEstablishedOne() throws FailureException {
+        coordinator.handle(TestCoordinator.join("first", "orders"));
+        coordinator.handle(TestCoordinator.leave("first"));
+        fill();
+        assertTrue(coordinator.handle(TestCoordinator.join("second", "orders")).writes());
     }
 
     private static GroupRequest inTransaction(long number, GroupRequest.Commit commit) {
@@ -69,7 +109,7 @@ class GroupsQuotaTest {
     @Test
     void newLeaderMeasuresWhatItInherits() {
         fill();
-        coordinator.quota = new GroupsQuota(LIMIT_BYTES);
+        coordinator.quota = new GroupsQuota(SMALL);
         assertThrows(FailureException.class, () -> coordinator.handle(commit(-1, 1)));
     }
 

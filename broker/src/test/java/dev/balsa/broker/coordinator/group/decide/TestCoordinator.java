@@ -30,12 +30,13 @@ final class TestCoordinator {
     final FixedTopics topics;
     GroupsState state = GroupsState.EMPTY;
     GroupsState follower = GroupsState.EMPTY;
-    GroupsQuota quota = new GroupsQuota(GroupSettings.DEFAULT.maxStateBytes());
+    GroupsQuota quota = new GroupsQuota(GroupSettings.DEFAULT);
     long nowMs = 1_000;
     List<GroupRecord> lastRecords = List.of();
 
     private final MemoryStateStore memory = new MemoryStateStore();
-    private final StoredGroups store = new StoredGroups(memory, TestState.snapshots(), new RaftGroupId(1));
+    private final StoredGroups store =
+            new StoredGroups(memory, TestState.snapshots(), new RaftGroupId(1), TestState.CACHE_BYTES);
     private long index;
 
     TestCoordinator(FixedTopics topics) {
@@ -68,10 +69,10 @@ final class TestCoordinator {
                 follower = follower.apply(received.records(), received.timeMs());
                 if (++index % 7 == 0) {
                     store.save(new Checkpoint<>(index, state));
-                    assertEquals(
-                            state,
-                            new StoredGroups(memory, TestState.snapshots(), new RaftGroupId(1)).load(),
-                            "checkpoint");
+                    // From here on, the follower reads its empty groups from the store.
+                    follower = new StoredGroups(memory, TestState.snapshots(), new RaftGroupId(1), /* cacheBytes= */ 0)
+                            .load();
+                    assertEquals(TestState.content(state), TestState.content(follower), "checkpoint");
                 }
             } catch (GroupFormatException | IOException e) {
                 throw new AssertionError(e);

@@ -12,6 +12,7 @@ import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.PendingOffsets;
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.testing.TestState;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -144,7 +145,7 @@ class TransactionalOffsetDeciderTest {
                     .filter(write -> committed.contains(write.transaction()))
                     .forEach(write -> expected[write.partition()] = write.offset());
             assertEquals(List.of(expected[0], expected[1]), List.of(committed(0), committed(1)), "seed " + seed);
-            assertEquals(coordinator.state, coordinator.follower, "seed " + seed);
+            assertEquals(TestState.content(coordinator.state), TestState.content(coordinator.follower), "seed " + seed);
         }
         coordinator.handleAll(open.stream().map(number -> end(number, false)).toList());
         assertEquals(PendingOffsets.EMPTY, coordinator.state.pending(), "seed " + seed);

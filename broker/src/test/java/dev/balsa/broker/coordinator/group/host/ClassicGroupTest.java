@@ -21,6 +21,7 @@ import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.testing.TestState;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -188,7 +189,7 @@ class ClassicGroupTest {
         fixture.tick(2_000);
         GroupsState before = fixture.coordinator.state();
         fixture.start();
-        assertEquals(before, fixture.coordinator.state());
+        assertEquals(TestState.content(before), TestState.content(fixture.coordinator.state()));
     }
 
     @Test

@@ -75,7 +75,7 @@ final class CoordinatorFixture {
                 new CoordinatorDependencies(
                         settings,
                         topics,
-                        group -> new StoredGroups(memory, TestState.snapshots(), group),
+                        group -> new StoredGroups(memory, TestState.snapshots(), group, TestState.CACHE_BYTES),
                         this::work,
                         () -> Instant.ofEpochMilli(clock.millis()),
                         clock,

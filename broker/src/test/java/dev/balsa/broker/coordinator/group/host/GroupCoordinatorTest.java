@@ -217,7 +217,7 @@ class GroupCoordinatorTest {
         int entries = fixture.raft.entries().size();
         fixture.tick(SESSION_MS - 1_000);
         assertEquals(entries, fixture.raft.entries().size(), "a change of leader writes nothing");
-        assertEquals(before, state());
+        assertEquals(TestState.content(before), TestState.content(state()));
         fixture.tick(2_000);
         fixture.raft.commitAll();
         assertNull(group().member("a"));
@@ -249,7 +249,7 @@ class GroupCoordinatorTest {
         fixture.raft.commitAll();
         GroupsState before = state();
         fixture.start();
-        assertEquals(before, savedState());
+        assertEquals(TestState.content(before), TestState.content(savedState()));
     }
 
     /** The event loop also runs heartbeats and elections of other groups, so it must never block on the store. */
@@ -264,7 +264,7 @@ class GroupCoordinatorTest {
             fixture.raft.commitAll();
             assertTrue(commit.isDone(), "completes without a store write");
         }
-        assertEquals(before, savedState());
+        assertEquals(TestState.content(before), TestState.content(savedState()));
         assertEquals(19, offset(fixture.read().state(), 0));
         int writes = fixture.memory.writes();
         fixture.resumeStore();
@@ -295,7 +295,9 @@ class GroupCoordinatorTest {
         peer.coordinator.listener().snapshots().install(snapshot);
         peer.coordinator.listener().onSnapshotInstalled(snapshot);
         peer.resumeStore();
-        GroupsState installed = new StoredGroups(peer.memory, TestState.snapshots(), CoordinatorFixture.ID).load();
+        GroupsState installed = new StoredGroups(
+                        peer.memory, TestState.snapshots(), CoordinatorFixture.ID, TestState.CACHE_BYTES)
+                .load();
         assertEquals(7, offset(installed, 0), "an earlier pending write must not overwrite the snapshot");
         assertNotNull(Objects.requireNonNull(installed.group(CoordinatorFixture.GROUP))
                 .member("a"));
@@ -457,7 +459,8 @@ class GroupCoordinatorTest {
     private GroupsState savedState() {
         fixture.raft.tick(fixture.clock);
         try {
-            return new StoredGroups(fixture.memory, TestState.snapshots(), CoordinatorFixture.ID).load();
+            return new StoredGroups(fixture.memory, TestState.snapshots(), CoordinatorFixture.ID, TestState.CACHE_BYTES)
+                    .load();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,0 +1,56 @@
+package dev.balsa.broker.api.memory;
+
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.limit.Rejections;
+import java.util.function.IntSupplier;
+
+/**
+ * Limits the client connections of all listeners together. A few gRPC connections are always admitted, so that Kafka
+ * clients that leak connections cannot lock out the operator. Thread-safe.
+ */
+public final class ConnectionBudget {
+    private static final int GUARANTEED_GRPC = 16;
+
+    public enum Protocol {
+        GRPC,
+        KAFKA
+    }
+
+    private final IntSupplier max;
+    private final Rejections rejections = new Rejections();
+    private int open;
+    private int openGrpc;
+
+    public ConnectionBudget(IntSupplier max) {
+        this.max = max;
+    }
+
+    /** Returns whether the connection is admitted. The caller must then {@link #release} it when it closes. */
+    public synchronized boolean tryAcquire(Protocol protocol) {
+        int limit = max();
+        if (open >= limit && (protocol != Protocol.GRPC || openGrpc >= Math.min(limit, GUARANTEED_GRPC))) {
+            rejections.count(Limit.CONNECTIONS);
+            return false;
+        }
+        add(protocol, 1);
+        return true;
+    }
+
+    public synchronized void release(Protocol protocol) {
+        add(protocol, -1);
+    }
+
+    private void add(Protocol protocol, int count) {
+        open += count;
+        openGrpc += protocol == Protocol.GRPC ? count : 0;
+    }
+
+    public int max() {
+        return max.getAsInt();
+    }
+
+    public synchronized LimitUsage usage() {
+        return rejections.usage(Limit.CONNECTIONS, open, max());
+    }
+}

@@ -1,0 +1,154 @@
+package dev.balsa.broker.cluster.health;
+
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.log.LogDirectory;
+import dev.balsa.log.StoreHealth;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Monitors this broker's limits, disk space, certificates and speed, and logs a limit before it rejects anything. Call
+ * {@link #tick} from one thread; {@link #conditions} is thread-safe.
+ */
+public final class ConditionMonitor {
+    private static final Logger LOG = LoggerFactory.getLogger(ConditionMonitor.class);
+    private static final long PROBE_INTERVAL_MS = 100;
+    private static final long POLL_INTERVAL_MS = 1_000;
+    /** A use that hovers around a threshold is logged at most this often. */
+    private static final long LOG_INTERVAL_MS = 60_000;
+
+    /**
+     * @param limits measures all limits but the disk; thread-safe and fast
+     * @param probeLoops completes once every event loop has run a task
+     * @param wakeReplicas makes quiescent replicas read the state of their disks
+     */
+    public record Sources(
+            Supplier<List<LimitUsage>> limits,
+            List<LogDirectory> directories,
+            Supplier<OptionalLong> certificateRemainingMs,
+            Supplier<CompletableFuture<Void>> probeLoops,
+            Runnable wakeReplicas) {}
+
+    private record Logged(LimitUsage.Level level, long atMs) {}
+
+    private final Sources sources;
+    private final MonotonicClock clock;
+    private final Map<LogDirectory, DiskForecast> forecasts = new LinkedHashMap<>();
+    private final SlownessDetector detector = new SlownessDetector();
+    private final Map<Limit, Logged> logged = new EnumMap<>(Limit.class);
+    private @Nullable CompletableFuture<Void> probe;
+    private long probeDueMs;
+    private long pollDueMs;
+    private long fullDirectories;
+    private volatile OptionalLong diskFullInMs = OptionalLong.empty();
+    private volatile String slowness = "";
+
+    public ConditionMonitor(Sources sources, MonotonicClock clock) {
+        this.sources = sources;
+        this.clock = clock;
+        sources.directories().forEach(directory -> forecasts.put(directory, new DiskForecast()));
+        probeDueMs = nowMs();
+        pollDueMs = probeDueMs;
+    }
+
+    public BrokerConditions conditions() {
+        return new BrokerConditions(
+                limits(), diskFullInMs, sources.certificateRemainingMs().get(), slowness);
+    }
+
+    private List<LimitUsage> limits() {
+        LimitUsage fullest = sources.directories().stream()
+                .map(LogDirectory::space)
+                .map(space -> new LimitUsage(
+                        Limit.DISK,
+                        space.usedBytes(),
+                        space.usedBytes() + Math.min(space.availableBytes(), Long.MAX_VALUE - space.usedBytes()),
+                        0))
+                .max(Comparator.comparingDouble(usage -> (double) usage.used() / Math.max(1, usage.max())))
+                .orElseThrow();
+        return Stream.concat(Stream.of(fullest), sources.limits().get().stream())
+                .sorted(Comparator.comparing(LimitUsage::limit))
+                .toList();
+    }
+
+    /** Call it every 50 ms. */
+    public void tick() {
+        long nowMs = nowMs();
+        long full = sources.directories().stream()
+                .filter(directory -> directory.health() == StoreHealth.READ_ONLY)
+                .count();
+        if (full != fullDirectories) {
+            fullDirectories = full;
+            sources.wakeReplicas().run();
+        }
+        if (probe != null && probe.isDone()) {
+            // Counts from when the probe was due, so that a stall of this thread is seen too.
+            detector.onProbe(nowMs, nowMs - probeDueMs);
+            probe = null;
+            probeDueMs = nowMs + PROBE_INTERVAL_MS;
+        } else if (probe == null && nowMs >= probeDueMs) {
+            probe = sources.probeLoops().get();
+        }
+        if (nowMs >= pollDueMs) {
+            pollDueMs = nowMs + POLL_INTERVAL_MS;
+            checkSpeed(nowMs);
+            forecasts.forEach((directory, forecast) ->
+                    forecast.add(nowMs, directory.space().availableBytes()));
+            diskFullInMs = forecasts.values().stream()
+                    .flatMapToLong(forecast -> forecast.fullInMs().stream())
+                    .min();
+            limits().forEach(usage -> log(usage, nowMs));
+        }
+    }
+
+    private void checkSpeed(long nowMs) {
+        List<LogDirectory> slow = sources.directories().stream()
+                .filter(LogDirectory::hasSlowSyncs)
+                .toList();
+        // A broker that has given up its leaderships may have no write that shows that its disk has recovered.
+        slow.forEach(directory -> {
+            var _ = directory.probeSync();
+        });
+        String cause = detector.update(nowMs, !slow.isEmpty());
+        if (cause.isEmpty() != slowness.isEmpty()) {
+            sources.directories().forEach(directory -> directory.setBrokerSlow(!cause.isEmpty()));
+            sources.wakeReplicas().run();
+            if (cause.isEmpty()) {
+                LOG.info("This broker is no longer slow, and may lead again");
+            } else {
+                LOG.warn("This broker is slow and transfers its leaderships: {}", cause);
+            }
+        }
+        slowness = cause;
+    }
+
+    private void log(LimitUsage usage, long nowMs) {
+        Logged last = logged.getOrDefault(usage.limit(), new Logged(LimitUsage.Level.OK, nowMs));
+        int change = usage.level().compareTo(last.level());
+        if (change > 0) {
+            LOG.warn("This broker {}", usage.describe());
+        } else if (change == 0 || nowMs - last.atMs() < LOG_INTERVAL_MS) {
+            return;
+        } else if (usage.level() == LimitUsage.Level.OK) {
+            LOG.info("This broker is no longer near its limit {}", usage.limit().id());
+        }
+        logged.put(usage.limit(), new Logged(usage.level(), nowMs));
+    }
+
+    private long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(clock.nanos());
+    }
+}

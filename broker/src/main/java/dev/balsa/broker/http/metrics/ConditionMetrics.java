@@ -1,0 +1,36 @@
+package dev.balsa.broker.http.metrics;
+
+import dev.balsa.broker.cluster.health.BrokerConditions;
+import dev.balsa.broker.limit.LimitUsage;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+
+/** Reports what this broker is running out of. */
+public record ConditionMetrics(Supplier<BrokerConditions> conditions) implements MetricSource {
+    @Override
+    public void collect(Samples samples) {
+        BrokerConditions current = conditions.get();
+        for (LimitUsage usage : current.limits()) {
+            String limit = usage.limit().id();
+            samples.add(Metric.LIMIT_USED, (double) usage.used(), limit);
+            samples.add(Metric.LIMIT_MAX, (double) usage.max(), limit);
+            samples.add(Metric.LIMIT_LEVEL, level(usage.level()), limit);
+            samples.add(Metric.LIMIT_REJECTIONS, (double) usage.rejections(), limit);
+        }
+        samples.add(Metric.CERTIFICATE_REMAINING_SECONDS, seconds(current.certificateRemainingMs()));
+        samples.add(Metric.DISK_FULL_IN_SECONDS, seconds(current.diskFullInMs()));
+        samples.add(Metric.SLOW, current.slowness().isEmpty() ? 0 : 1);
+    }
+
+    private static int level(LimitUsage.Level level) {
+        return switch (level) {
+            case OK -> 0;
+            case WARNING -> 1;
+            case EXHAUSTED -> 2;
+        };
+    }
+
+    private static double seconds(OptionalLong ms) {
+        return ms.isPresent() ? ms.getAsLong() / 1e3 : Double.POSITIVE_INFINITY;
+    }
+}

@@ -1,0 +1,95 @@
+package dev.balsa.broker.limit;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.common.error.ErrorReason;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Optional;
+
+/** A resource of one broker that grows with clients or with time. The ids are part of the public API. */
+public enum Limit {
+    DISK(Unit.BYTES, Effect.NOTICE, "shorten retention, delete topics, or add disk space"),
+    CONNECTIONS(
+            Unit.COUNT,
+            Effect.REJECTION,
+            "close unused clients, or raise max.connections and the open file limit of the process"),
+    REPLICAS(Unit.COUNT, Effect.NOTICE, "delete topics, add brokers, or raise the heap and journal.files"),
+    PARTITIONS(Unit.COUNT, Effect.NOTICE, "delete topics, or raise the heap of every node"),
+    USERS_AND_ACLS(Unit.COUNT, Effect.NOTICE, "delete unused users, ACLs and quotas, or use prefixed ACLs"),
+    PRODUCERS(
+            Unit.COUNT, Effect.REJECTION, "reuse producers, lower producer.id.expiration.ms, or raise state.max.bytes"),
+    TRANSACTIONAL_IDS(
+            Unit.COUNT,
+            Effect.REJECTION,
+            "reuse transactional ids, lower transactional.id.expiration.ms, or raise state.max.bytes"),
+    STORED_GROUPS(
+            Unit.BYTES,
+            Effect.REJECTION,
+            "delete unused groups, lower offsets.retention.minutes, or raise state.max.bytes"),
+    GROUP_MEMORY(Unit.BYTES, Effect.REJECTION, "stop unused consumers, or raise the heap"),
+    TRANSACTION_MEMORY(Unit.BYTES, Effect.REJECTION, "end or abort open transactions, or raise the heap"),
+    ABORTED_TRANSACTIONS(
+            Unit.BYTES,
+            Effect.REJECTION,
+            "delete old records of the topics with many aborted transactions, lower their retention, or raise the heap"),
+    PRODUCER_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap"),
+    PRODUCE_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap"),
+    FETCH_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap and the direct memory"),
+    REQUEST_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap");
+
+    /** The key of the limit's id in {@link Failure#metadata}. */
+    static final String METADATA_KEY = "limit";
+
+    public enum Unit {
+        BYTES,
+        COUNT
+    }
+
+    /** What reaching the limit means for the cluster's health. */
+    public enum Effect {
+        /** Requests wait or are retried, and the use falls without an operator. Never reported. */
+        BACKPRESSURE,
+        /** Only an operator's commands fail, or another check reports the exhaustion. At most a warning. */
+        NOTICE,
+        /** New clients are rejected. A warning at first, then a problem. */
+        REJECTION
+    }
+
+    private final Unit unit;
+    private final Effect effect;
+    private final String remedy;
+
+    Limit(Unit unit, Effect effect, String remedy) {
+        this.unit = unit;
+        this.effect = effect;
+        this.remedy = remedy;
+    }
+
+    /** Returns the limit with this id, or empty if this release does not know it. */
+    public static Optional<Limit> of(String id) {
+        return Arrays.stream(values()).filter(limit -> limit.id().equals(id)).findFirst();
+    }
+
+    /** The name in the CLI, in metrics and in errors, such as {@code transactional-ids}. */
+    public String id() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    public Unit unit() {
+        return unit;
+    }
+
+    public Effect effect() {
+        return effect;
+    }
+
+    public String remedy() {
+        return remedy;
+    }
+
+    /** Returns the error for a request that this limit rejects, which {@link Rejections} can count. */
+    public Failure failure(ErrorReason reason, String cause) {
+        return Failure.of(reason, cause + " (limit " + id() + " in `balsa cluster limits`); " + remedy)
+                .with(METADATA_KEY, id());
+    }
+}

@@ -1,0 +1,275 @@
+package dev.balsa.broker.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.AlterTopicRequest;
+import dev.balsa.proto.v1.BrokerLimit;
+import dev.balsa.proto.v1.ClusterServiceGrpc;
+import dev.balsa.proto.v1.CommitOffsetsRequest;
+import dev.balsa.proto.v1.CreateTopicRequest;
+import dev.balsa.proto.v1.DeleteGroupRequest;
+import dev.balsa.proto.v1.DeleteTopicRequest;
+import dev.balsa.proto.v1.DescribeReplicationRequest;
+import dev.balsa.proto.v1.GetClusterResponse;
+import dev.balsa.proto.v1.GroupServiceGrpc;
+import dev.balsa.proto.v1.ListGroupsRequest;
+import dev.balsa.proto.v1.ListGroupsResponse;
+import dev.balsa.proto.v1.ListTransactionsRequest;
+import dev.balsa.proto.v1.OffsetCommit;
+import dev.balsa.proto.v1.OffsetServiceGrpc;
+import dev.balsa.proto.v1.PartitionReplication;
+import dev.balsa.proto.v1.TopicPartition;
+import dev.balsa.proto.v1.TopicServiceGrpc;
+import dev.balsa.proto.v1.TransactionalProducer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Exhausts the limits of a real broker, and checks the warning, the error, established clients and the remedy. */
+class LimitsTest {
+    private static final TopicPartition PARTITION = BrokerCalls.target("t", 0);
+
+    @TempDir
+    private Path directory;
+
+    private final ScriptedDisk disk = new ScriptedDisk();
+    private LocalBrokers brokers;
+    private TransactionCalls calls;
+
+    @BeforeEach
+    void configure() throws IOException {
+        // Without a cache, every idle producer, id and group is read from RocksDB.
+        brokers = new LocalBrokers(directory, 1, 1)
+                .option("state.cache.bytes", "1")
+                .option("offsets.topic.num.partitions", "1")
+                .option("transaction.state.log.num.partitions", "1")
+                .option("log.retention.check.interval.ms", "100");
+        calls = new TransactionCalls(brokers, 1);
+    }
+
+    private void start() throws Exception {
+        brokers.start(1, disk);
+        BrokerCalls.awaitReady(brokers);
+        BrokerCalls.create(brokers, 1, "t", 1, 1);
+    }
+
+    private void restart() throws Exception {
+        brokers.stop(1);
+        brokers.start(1, disk);
+        BrokerCalls.awaitReady(brokers);
+    }
+
+    @AfterEach
+    void stop() {
+        brokers.close();
+        assertEquals(List.of(), brokers.fatal());
+    }
+
+    private BrokerLimit limit(Limit limit) {
+        return BrokerCalls.cluster(brokers, 1).getBrokers(0).getLimitsList().stream()
+                .filter(each -> each.getName().equals(limit.id()))
+                .findAny()
+                .orElseThrow();
+    }
+
+    private boolean reports(String kind, Limit limit) {
+        GetClusterResponse cluster = BrokerCalls.cluster(brokers, 1);
+        return Stream.concat(cluster.getProblemsList().stream(), cluster.getWarningsList().stream())
+                .anyMatch(problem ->
+                        problem.getKind().equals(kind) && problem.getMessage().contains(limit.remedy()));
+    }
+
+    /** Adds users until the limit is reached, and returns their number. */
+    private int exhaust(Limit limit, ErrorReason reason, IntConsumer addUser) {
+        int users = 0;
+        while (limit(limit).getLevel().equals("OK")) {
+            addUser.accept(users++);
+        }
+        assertTrue(reports("LIMIT_NEAR", limit));
+        while (limit(limit).getLevel().equals("WARNING")) {
+            addUser.accept(users++);
+        }
+        assertTrue(reports("LIMIT_REACHED", limit));
+        assertEquals(0, limit(limit).getRejections());
+        assertEquals(reason, TransactionCalls.reason(() -> addUser.accept(-1)));
+        assertEquals(1, limit(limit).getRejections());
+        return users;
+    }
+
+    private void commit(String group, long offset) {
+        TransactionCalls.retry(() -> OffsetServiceGrpc.newBlockingStub(brokers.channel(1))
+                .commitOffsets(CommitOffsetsRequest.newBuilder()
+                        .setGroup(group)
+                        .addOffsets(
+                                OffsetCommit.newBuilder().setTarget(PARTITION).setOffset(offset))
+                        .build()));
+    }
+
+    @Test
+    void transactionalIds() throws Exception {
+        brokers.option("state.max.bytes", "8KiB");
+        start();
+        TransactionalProducer fenced = calls.init("established", 0);
+        int ids = exhaust(Limit.TRANSACTIONAL_IDS, ErrorReason.LIMIT_EXCEEDED, id -> calls.init("id-" + id, 0));
+        restart();
+        assertEquals(
+                ids + 1,
+                TransactionCalls.retry(
+                                () -> calls.service().listTransactions(ListTransactionsRequest.getDefaultInstance()))
+                        .getTransactionsCount());
+        TransactionalProducer established = calls.init("established", 0);
+        assertEquals(ErrorReason.PRODUCER_FENCED, TransactionCalls.reason(() -> calls.end(fenced, true)));
+        calls.produce(established, "value", PARTITION);
+        calls.end(established, true);
+
+        brokers.option("transactional.id.expiration.ms", "1000").option("producer.id.expiration.ms", "1000");
+        restart();
+        TransactionCalls.eventually(() -> limit(Limit.TRANSACTIONAL_IDS).getUsed()
+                        + limit(Limit.PRODUCERS).getUsed()
+                == 0);
+        calls.init("new", 0);
+    }
+
+    @Test
+    void storedGroups() throws Exception {
+        brokers.option("state.max.bytes", "24KiB");
+        start();
+        int groups = exhaust(
+                Limit.STORED_GROUPS,
+                ErrorReason.GROUP_FULL,
+                id -> commit("g".repeat(Math.floorMod(id, 3) + 1) + id, 7));
+        restart();
+        assertEquals(7, calls.stableOffset("g0", PARTITION));
+        commit("g0", 8);
+        var service = GroupServiceGrpc.newBlockingStub(brokers.channel(1));
+        List<String> listed = new ArrayList<>();
+        String token = "";
+        do {
+            ListGroupsResponse page = service.listGroups(ListGroupsRequest.newBuilder()
+                    .setPageSize(2)
+                    .setPageToken(token)
+                    .build());
+            page.getGroupsList().forEach(group -> listed.add(group.getGroup()));
+            token = page.getNextPageToken();
+        } while (!token.isEmpty());
+        assertEquals(groups, listed.size());
+        assertEquals(listed.stream().sorted().toList(), listed);
+
+        var _ = service.deleteGroup(
+                DeleteGroupRequest.newBuilder().setGroup("gg1").build());
+        commit("new", 1);
+        assertEquals(-1, calls.stableOffset("gg1", PARTITION));
+    }
+
+    @Test
+    void fullDiskCanBeFreedEvenAfterARestart() throws Exception {
+        start();
+        BrokerCalls.create(brokers, 1, "other", 1, 1);
+        BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "old");
+        TransactionalProducer open = calls.init("id", 0);
+        calls.produce(open, "aborted", PARTITION);
+        disk.reportFree(20 << 20);
+        restart();
+        TransactionCalls.eventually(() -> reports("DISK_FULL", Limit.DISK));
+        TransactionCalls.eventually(() -> BrokerCalls.produce(brokers, 1, "t", 0, "x")
+                .getError()
+                .getReason()
+                .equals("DISK_FULL"));
+        commit("first-group", 1);
+        calls.end(open, false);
+        assertEquals(List.of("old"), calls.readCommitted(PARTITION));
+
+        var topics = TopicServiceGrpc.newBlockingStub(brokers.channel(1));
+        var _ = topics.alterTopic(AlterTopicRequest.newBuilder()
+                .setName("t")
+                .putSetConfigs("retention.ms", "1")
+                .build());
+        TransactionCalls.eventually(
+                () -> replication("t").getLogStartOffset() == replication("t").getHighWatermark());
+        disk.full(true);
+        var _ = topics.deleteTopic(DeleteTopicRequest.newBuilder().setName("t").build());
+        TransactionCalls.eventually(
+                () -> !Files.exists(brokers.directories(1).getFirst().resolve("topics/t-0")));
+
+        disk.full(false);
+        disk.reportFree(Long.MAX_VALUE);
+        BrokerCalls.produceWithRetry(brokers, 1, "other", 0, "resumed");
+    }
+
+    private PartitionReplication replication(String topic) {
+        return ClusterServiceGrpc.newBlockingStub(brokers.channel(1))
+                .describeReplication(
+                        DescribeReplicationRequest.newBuilder().setTopic(topic).build())
+                .getPartitions(0);
+    }
+
+    @Test
+    void retentionBytesHoldsBelowTheSegmentSize() throws Exception {
+        start();
+        var _ = TopicServiceGrpc.newBlockingStub(brokers.channel(1))
+                .createTopic(CreateTopicRequest.newBuilder()
+                        .setName("small")
+                        .setPartitions(1)
+                        .putConfigs("retention.bytes", "1MiB")
+                        .build());
+        for (int i = 0; i < 12; i++) {
+            BrokerCalls.produceWithRetry(brokers, 1, "small", 0, "x".repeat(500_000));
+        }
+        TransactionCalls.eventually(() -> replication("small").getLogStartOffset() >= 6);
+    }
+
+    @Test
+    void connections() throws Exception {
+        brokers.option("max.connections", "20");
+        start();
+        List<Socket> leaked = new ArrayList<>();
+        try {
+            while (leaked.size() < 25) {
+                leaked.add(new Socket(InetAddress.getLoopbackAddress(), brokers.clientPort(1)));
+            }
+            TransactionCalls.eventually(() -> limit(Limit.CONNECTIONS).getRejections() == 6);
+            assertTrue(reports("LIMIT_REACHED", Limit.CONNECTIONS));
+            BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "established");
+        } finally {
+            for (Socket socket : leaked) {
+                socket.close();
+            }
+        }
+        TransactionCalls.eventually(() -> limit(Limit.CONNECTIONS).getUsed() == 1);
+    }
+
+    @Test
+    void connectionsLeaveFileDescriptorsToStorageAndRoomForTheOperator() throws Exception {
+        BrokerSettings settings = BrokerSettings.of(
+                new ConfigReader().overrides(Map.of("log.dir", "data")).read());
+        assertEquals(4_000, settings.maxConnections(65_536, 3));
+        ConnectionBudget budget = new ConnectionBudget(() -> settings.maxConnections(4_096, 3));
+        assertEquals(
+                1_216,
+                IntStream.range(0, 4_000)
+                        .filter(_ -> budget.tryAcquire(ConnectionBudget.Protocol.KAFKA))
+                        .count());
+        assertEquals(
+                16,
+                IntStream.range(0, 4_000)
+                        .filter(_ -> budget.tryAcquire(ConnectionBudget.Protocol.GRPC))
+                        .count());
+    }
+}

@@ -1,0 +1,73 @@
+package dev.balsa.cli.cluster;
+
+import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
+import dev.balsa.cli.OutputFormat;
+import dev.balsa.cli.Table;
+import dev.balsa.client.admin.BrokerDescription;
+import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+        name = "limits",
+        description =
+                "Shows how much of each limited resource the live brokers use, and the remedy for those that run out.",
+        footer = {"", "Example:", "  balsa cluster limits"})
+final class LimitsCommand extends AdminCommand {
+    private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
+
+    @Mixin
+    private OutputFormat format = new OutputFormat();
+
+    private record Use(int broker, BrokerDescription.Limit limit) {}
+
+    @Override
+    protected void run() throws IOException {
+        List<Use> uses = admin().describeCluster().brokers().stream()
+                .flatMap(broker -> broker.limits().stream().map(limit -> new Use(broker.id(), limit)))
+                .toList();
+        if (format.isJson()) {
+            terminal.json(uses.stream()
+                    .map(use -> Json.object(Map.of("broker", use.broker()), use.limit()))
+                    .toList());
+        } else {
+            show(uses);
+        }
+    }
+
+    private void show(List<Use> uses) {
+        Table table = new Table("BROKER", "LIMIT", "USED", "MAXIMUM", "USE", "REJECTIONS", "STATE");
+        Set<String> remedies = new LinkedHashSet<>();
+        for (Use use : uses) {
+            BrokerDescription.Limit limit = use.limit();
+            table.row(
+                    use.broker(),
+                    limit.name(),
+                    amount(limit.used(), limit.unit()),
+                    amount(limit.max(), limit.unit()),
+                    (int) (100.0 * limit.used() / Math.max(1, limit.max())) + " %",
+                    limit.rejections(),
+                    limit.level().toLowerCase(Locale.ROOT));
+            if (!limit.level().equals("OK")) {
+                remedies.add(limit.name() + ": " + limit.remedy());
+            }
+        }
+        table.lines().forEach(terminal::line);
+        remedies.forEach(terminal::line);
+    }
+
+    private static String amount(long value, String unit) {
+        if (!unit.equals("BYTES")) {
+            return Long.toString(value);
+        }
+        int power = (Long.SIZE - 1 - Long.numberOfLeadingZeros(Math.max(1, value))) / 10;
+        return String.format(
+                Locale.ROOT, power == 0 ? "%.0f %s" : "%.1f %s", value / Math.pow(1024, power), UNITS.get(power));
+    }
+}
