@@ -202,7 +202,7 @@ public final class RocksStateStore implements StateStore {
 
     @Override
     public byte @Nullable [] get(Family family, byte[] key) throws IOException {
-        // For a missing key, RocksDB's get throws and catches a C++ exception, which costs more than the lookup.
+        // For a missing key, rocksdbjni 9 throws and catches a costly C++ exception, according to its maintainers.
         return withDatabase(
                 "read", rocks -> rocks.keyMayExist(handle(family), key, null) ? rocks.get(handle(family), key) : null);
     }
