@@ -45,7 +45,7 @@ public enum Limit {
         COUNT
     }
 
-    /** What reaching the limit means for the cluster's health. */
+    /** The effect of an exhausted limit on clients and on cluster health. */
     public enum Effect {
         /** Requests wait or are retried, and the use falls without an operator. Never reported. */
         BACKPRESSURE,

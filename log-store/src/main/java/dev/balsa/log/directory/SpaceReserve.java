@@ -72,7 +72,7 @@ public final class SpaceReserve {
         return readOnly;
     }
 
-    /** What can be written before read-only mode begins; {@link Long#MAX_VALUE} if unknown. Thread-safe. */
+    /** Free bytes above the read-only threshold; {@link Long#MAX_VALUE} if unknown. Thread-safe. */
     public long availableBytes() {
         long usable = usableBytes;
         return readOnly ? 0 : usable == Long.MAX_VALUE ? usable : Math.max(0, usable - reserveBytes);

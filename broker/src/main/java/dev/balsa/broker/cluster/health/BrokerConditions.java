@@ -10,7 +10,7 @@ import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
 /**
- * What a broker is running out of.
+ * The resource usage, certificate expiry and slowness of one broker.
  *
  * @param limits empty from a release that does not report them
  * @param diskFullInMs when a data directory will be full at the recent rate; empty if none is filling up

@@ -1,6 +1,6 @@
 package dev.balsa.broker.partition.producerstate;
 
-/** What a partition remembers of one producer. A producer has at most one row of each type. */
+/** Producer state of one partition, as a row of the state store. A producer has at most one row of each type. */
 public sealed interface ProducerRow permits ProducerState, TransactionState {
     long producerId();
 
