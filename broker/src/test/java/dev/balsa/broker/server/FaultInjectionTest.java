@@ -152,12 +152,17 @@ class FaultInjectionTest {
                 Fault.newBuilder().setOffsetClock(OffsetClock.newBuilder().setOffsetMs(hourMs)),
                 LONG_MS);
         Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> hasClockSkew(leader));
-        inject(leader, Fault.newBuilder().setFillDisk(FillDisk.getDefaultInstance()), LONG_MS);
+        // If only the leader were full, it would hand the partition over and writes would succeed.
+        for (int id = 1; id <= 3; id++) {
+            inject(id, Fault.newBuilder().setFillDisk(FillDisk.getDefaultInstance()), LONG_MS);
+        }
         Awaitility.await()
                 .atMost(Duration.ofSeconds(20))
                 .until(() -> reason(BrokerCalls.produce(brokers, leader, "t", 0, "disk full"))
                         .equals("DISK_FULL"));
-        var _ = faults(leader).healFaults(HealFaultsRequest.getDefaultInstance());
+        for (int id = 1; id <= 3; id++) {
+            var _ = faults(id).healFaults(HealFaultsRequest.getDefaultInstance());
+        }
         BrokerCalls.produceWithRetry(brokers, leader, "t", 0, "healed");
     }
 
