@@ -3,6 +3,8 @@ package dev.balsa.bench;
 import dev.balsa.bench.compare.ClientRun;
 import dev.balsa.bench.compare.Comparison;
 import dev.balsa.bench.consumergroups.ConsumerGroups;
+import dev.balsa.bench.growth.Ageing;
+import dev.balsa.bench.growth.IdleState;
 import dev.balsa.bench.scenario.Builds;
 import dev.balsa.bench.scenario.Compaction;
 import dev.balsa.bench.scenario.Density;
@@ -43,6 +45,8 @@ import picocli.CommandLine.Option;
             Density.class,
             Survival.class,
             Scaling.class,
+            IdleState.class,
+            Ageing.class,
             MetricsCost.class,
             Syncs.class,
             Store.class

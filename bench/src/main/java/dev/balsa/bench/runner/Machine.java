@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 
 /** Resource use of processes and of the whole machine, from the {@code /proc} of Linux. */
 public final class Machine {
@@ -91,6 +92,20 @@ public final class Machine {
                 .mapToInt(pid -> Objects.requireNonNull(new File("/proc/" + pid + "/fd").list()).length)
                 .max()
                 .orElseThrow();
+    }
+
+    public static long threads(long pid) {
+        return number(pid + "/status", "Threads:");
+    }
+
+    /** Returns the size of a directory tree, as far as the filter accepts its names. Tolerates concurrent changes. */
+    public static double fileMib(File file, Predicate<String> names) {
+        File[] children = file.listFiles((_, name) -> names.test(name));
+        return children == null
+                ? file.length() / (double) (1 << 20)
+                : Arrays.stream(children)
+                        .mapToDouble(child -> fileMib(child, names))
+                        .sum();
     }
 
     /** Returns the size of a JVM's reachable objects. Forces a full garbage collection. */

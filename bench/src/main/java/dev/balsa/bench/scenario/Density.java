@@ -15,7 +15,6 @@ import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -32,7 +31,6 @@ public final class Density extends ClusterScenario {
     private static final double MEASURED_SECONDS = 10;
     private static final Duration INTERVAL = Duration.ofMillis(500);
     private static final int VICTIM = 2;
-    private static final double MIB = 1 << 20;
 
     @Option(names = "--partitions", paramLabel = "N")
     private int partitions = 10_000;
@@ -75,21 +73,13 @@ public final class Density extends ClusterScenario {
     /** Returns the size of the files, once preallocation has stopped. */
     private static double settledMib(File directory) {
         double before;
-        double latest = mib(directory);
+        double latest = Machine.fileMib(directory, _ -> true);
         do {
             before = latest;
             Await.pause(Duration.ofSeconds(2));
-            latest = mib(directory);
+            latest = Machine.fileMib(directory, _ -> true);
         } while (Math.abs(latest - before) > 1);
         return latest;
-    }
-
-    /** Tolerates files that are renamed meanwhile. */
-    private static double mib(File file) {
-        File[] children = file.listFiles();
-        return children == null
-                ? file.length() / MIB
-                : Stream.of(children).mapToDouble(Density::mib).sum();
     }
 
     private static void poll(RecordSource source, Duration duration) {

@@ -31,7 +31,7 @@ public record ControllerSettings(
     public static final ControllerSettings DEFAULT = new ControllerSettings(
             /* defaultPartitions= */ 1,
             /* defaultReplicationFactor= */ 0,
-            /* maxPartitionsPerTopic= */ 2_000,
+            /* maxPartitionsPerTopic= */ 10_000,
             /* maxPartitions= */ 20_000,
             /* producerIdBlock= */ 1_000,
             /* growsInternalTopics= */ true,

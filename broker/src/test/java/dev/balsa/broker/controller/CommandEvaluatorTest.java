@@ -177,7 +177,7 @@ class CommandEvaluatorTest {
         execute(topic("there", 2, 3));
         assertRejected(ErrorReason.TOPIC_EXISTS, topic("there", 1, 1));
         assertRejected(ErrorReason.INVALID_PARTITIONS, topic("t", -1, 1));
-        assertRejected(ErrorReason.INVALID_PARTITIONS, topic("t", 2_001, 1));
+        assertRejected(ErrorReason.INVALID_PARTITIONS, topic("t", 10_001, 1));
         assertRejected(ErrorReason.INVALID_REPLICATION_FACTOR, topic("t", 1, -1));
         assertRejected(ErrorReason.INVALID_REPLICATION_FACTOR, topic("t", 1, 8));
         assertRejected(ErrorReason.TOO_FEW_BROKERS, topic("t", 1, 4));

@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.memory.ConnectionBudget;
@@ -8,6 +9,7 @@ import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AlterTopicRequest;
+import dev.balsa.proto.v1.Appended;
 import dev.balsa.proto.v1.BrokerLimit;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
@@ -16,13 +18,21 @@ import dev.balsa.proto.v1.DeleteGroupRequest;
 import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.DescribeReplicationRequest;
 import dev.balsa.proto.v1.GetClusterResponse;
+import dev.balsa.proto.v1.GroupHeartbeatRequest;
 import dev.balsa.proto.v1.GroupServiceGrpc;
+import dev.balsa.proto.v1.GroupSubscription;
+import dev.balsa.proto.v1.InitProducerRequest;
+import dev.balsa.proto.v1.LeaveGroupRequest;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.ListGroupsResponse;
 import dev.balsa.proto.v1.ListTransactionsRequest;
 import dev.balsa.proto.v1.OffsetCommit;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionReplication;
+import dev.balsa.proto.v1.PartitionWriteResult;
+import dev.balsa.proto.v1.ProduceRequest;
+import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.ProducerSequence;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransactionalProducer;
@@ -34,6 +44,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -45,6 +56,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Exhausts the limits of a real broker, and checks the warning, the error, established clients and the remedy. */
 class LimitsTest {
     private static final TopicPartition PARTITION = BrokerCalls.target("t", 0);
+
+    private static final long SMALL_HEAP_BYTES = 128 << 10;
 
     @TempDir
     private Path directory;
@@ -179,6 +192,155 @@ class LimitsTest {
     }
 
     @Test
+    void producers() throws Exception {
+        brokers.option("state.max.bytes", "8KiB");
+        start();
+        long established = newProducer();
+        produce("", established, 0, 0);
+        exhaust(Limit.PRODUCERS, ErrorReason.LIMIT_EXCEEDED, _ -> produce("", newProducer(), 0, 0));
+
+        restart();
+        assertTrue(TransactionCalls.retry(() -> produce("", established, 0, 0)).getDuplicate());
+        assertFalse(produce("", established, 0, 1).getDuplicate());
+
+        brokers.option("state.max.bytes", "16KiB");
+        restart();
+        TransactionCalls.retry(() -> produce("", newProducer(), 0, 0));
+    }
+
+    private long newProducer() {
+        return TransactionCalls.retry(() -> ProduceServiceGrpc.newBlockingStub(brokers.channel(1))
+                        .initProducer(InitProducerRequest.getDefaultInstance()))
+                .getProducerId();
+    }
+
+    /** Writes a record. Retries transient errors, except for those of a limit. */
+    private Appended produce(String transactionalId, long producerId, int epoch, int sequence) {
+        ProduceRequest request = ProduceRequest.newBuilder()
+                .setTransactionalId(transactionalId)
+                .addWrites(TransactionCalls.write(PARTITION, "value")
+                        .setProducer(ProducerSequence.newBuilder()
+                                .setProducerId(producerId)
+                                .setProducerEpoch(epoch)
+                                .setBaseSequence(sequence)))
+                .build();
+        PartitionWriteResult result = TransactionCalls.retry(() -> {
+            PartitionWriteResult attempt = ProduceServiceGrpc.newBlockingStub(brokers.channel(1))
+                    .produce(request)
+                    .getResults(0);
+            if (!attempt.getError().getMessage().contains("balsa cluster limits")) {
+                TransactionCalls.check(attempt.getError());
+            }
+            return attempt;
+        });
+        TransactionCalls.check(result.getError());
+        return result.getAppended();
+    }
+
+    private TransactionalProducer begin(TransactionalProducer producer) {
+        produce(producer.getTransactionalId(), producer.getProducerId(), producer.getProducerEpoch(), 0);
+        return producer;
+    }
+
+    @Test
+    void transactionMemory() throws Exception {
+        brokers.option("state.cache.bytes", "1MiB").assumeHeap(SMALL_HEAP_BYTES);
+        start();
+        TransactionalProducer established = begin(calls.init("established", 0));
+        List<TransactionalProducer> open = new ArrayList<>();
+        exhaust(Limit.TRANSACTION_MEMORY, ErrorReason.THROTTLED, id -> open.add(begin(calls.init("id-" + id, 0))));
+
+        calls.end(established, true);
+        open.forEach(transaction -> calls.end(transaction, false));
+        TransactionCalls.eventually(() -> limit(Limit.TRANSACTION_MEMORY).getUsed() == 0);
+        calls.end(begin(calls.init("new", 0)), true);
+        assertEquals(List.of("value", "value"), calls.readCommitted(PARTITION));
+    }
+
+    @Test
+    void abortedTransactions() throws Exception {
+        brokers.option("state.cache.bytes", "1MiB").assumeHeap(SMALL_HEAP_BYTES);
+        start();
+        var aborting = new AtomicReference<>(calls.init("aborting", 0));
+        exhaust(Limit.ABORTED_TRANSACTIONS, ErrorReason.THROTTLED, _ -> {
+            aborting.set(calls.end(begin(aborting.get()), false));
+            assertEquals(List.of(), calls.readCommitted(PARTITION));
+        });
+
+        BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "outside a transaction");
+        expireRecords();
+        TransactionCalls.eventually(
+                () -> limit(Limit.ABORTED_TRANSACTIONS).getLevel().equals("OK"));
+        calls.end(begin(calls.init("aborting", 0)), true);
+    }
+
+    @Test
+    void groupMemory() throws Exception {
+        brokers.assumeHeap(SMALL_HEAP_BYTES);
+        start();
+        commit("established", 1);
+        var service = GroupServiceGrpc.newBlockingStub(brokers.channel(1));
+        IntConsumer join = id -> TransactionCalls.retry(() -> service.groupHeartbeat(GroupHeartbeatRequest.newBuilder()
+                .setGroup("g" + id)
+                .setMemberId("member")
+                .setSubscription(GroupSubscription.newBuilder().addTopics("t"))
+                .build()));
+        // The use is measured periodically, so the limit shows only with the first rejection.
+        int groups = 0;
+        while (limit(Limit.GROUP_MEMORY).getLevel().equals("OK")) {
+            join.accept(groups++);
+        }
+        assertTrue(reports("LIMIT_NEAR", Limit.GROUP_MEMORY));
+        assertEquals(
+                ErrorReason.GROUP_FULL,
+                TransactionCalls.reason(() -> IntStream.range(1_000, 1_010).forEach(join)));
+        assertTrue(reports("LIMIT_REACHED", Limit.GROUP_MEMORY));
+        assertEquals(1, limit(Limit.GROUP_MEMORY).getRejections());
+
+        commit("established", 2);
+        for (int id = 0; id < groups; id++) {
+            var _ = service.leaveGroup(LeaveGroupRequest.newBuilder()
+                    .setGroup("g" + id)
+                    .setMemberId("member")
+                    .build());
+        }
+        TransactionCalls.eventually(() -> limit(Limit.GROUP_MEMORY).getLevel().equals("OK"));
+        join.accept(-1);
+    }
+
+    @Test
+    void replicas() throws Exception {
+        brokers.assumeHeap(SMALL_HEAP_BYTES);
+        start();
+        var topics = TopicServiceGrpc.newBlockingStub(brokers.channel(1));
+        int room = (int) limit(Limit.REPLICAS).getMax() - 1;
+        BrokerCalls.create(brokers, 1, "wide", room, 1);
+        TransactionCalls.eventually(() -> reports("LIMIT_NEAR", Limit.REPLICAS));
+        assertEquals(ErrorReason.INVALID_PARTITIONS, TransactionCalls.reason(() -> {
+            var _ = topics.createTopic(CreateTopicRequest.newBuilder()
+                    .setName("more")
+                    .setPartitions(1)
+                    .build());
+        }));
+
+        BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "established");
+        var _ = topics.deleteTopic(
+                DeleteTopicRequest.newBuilder().setName("wide").build());
+        TransactionCalls.eventually(() -> !reports("LIMIT_NEAR", Limit.REPLICAS));
+        BrokerCalls.create(brokers, 1, "more", 1, 1);
+    }
+
+    private void expireRecords() {
+        var _ = TopicServiceGrpc.newBlockingStub(brokers.channel(1))
+                .alterTopic(AlterTopicRequest.newBuilder()
+                        .setName("t")
+                        .putSetConfigs("retention.ms", "1")
+                        .build());
+        TransactionCalls.eventually(
+                () -> replication("t").getLogStartOffset() == replication("t").getHighWatermark());
+    }
+
+    @Test
     void fullDiskCanBeFreedEvenAfterARestart() throws Exception {
         start();
         BrokerCalls.create(brokers, 1, "other", 1, 1);
@@ -196,15 +358,10 @@ class LimitsTest {
         calls.end(open, false);
         assertEquals(List.of("old"), calls.readCommitted(PARTITION));
 
-        var topics = TopicServiceGrpc.newBlockingStub(brokers.channel(1));
-        var _ = topics.alterTopic(AlterTopicRequest.newBuilder()
-                .setName("t")
-                .putSetConfigs("retention.ms", "1")
-                .build());
-        TransactionCalls.eventually(
-                () -> replication("t").getLogStartOffset() == replication("t").getHighWatermark());
+        expireRecords();
         disk.full(true);
-        var _ = topics.deleteTopic(DeleteTopicRequest.newBuilder().setName("t").build());
+        var _ = TopicServiceGrpc.newBlockingStub(brokers.channel(1))
+                .deleteTopic(DeleteTopicRequest.newBuilder().setName("t").build());
         TransactionCalls.eventually(
                 () -> !Files.exists(brokers.directories(1).getFirst().resolve("topics/t-0")));
 

@@ -11,6 +11,9 @@ import dev.balsa.log.io.NioFileIo;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,6 +39,7 @@ public final class LocalBrokers implements AutoCloseable {
     private final int disks;
     private final List<Integer> controllers;
     private final PortBlock ports = PortBlock.reserve();
+    private volatile long heapBytes = Runtime.getRuntime().maxMemory();
     private final Map<String, String> overrides = new TreeMap<>();
     private final Map<Integer, Duration> clockErrors = new ConcurrentHashMap<>();
     private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
@@ -169,10 +173,32 @@ public final class LocalBrokers implements AutoCloseable {
         Node node = Node.start(
                 BrokerSettings.of(new ConfigReader().overrides(options).read()),
                 new BrokerDependencies(
-                        system.clock(), wallClock, system.seeds(), files, system.ids(), system.platform()),
+                        system.clock(),
+                        wallClock,
+                        system.seeds(),
+                        files,
+                        system.ids(),
+                        withHeap(system.platform(), heapBytes)),
                 reason -> fatal.add("broker " + id + ": " + reason));
         running.put(id, node);
         return node;
+    }
+
+    /** Sets the heap size from which brokers that start later derive their budgets. */
+    void assumeHeap(long bytes) {
+        heapBytes = bytes;
+    }
+
+    private static BrokerPlatform withHeap(BrokerPlatform platform, long bytes) {
+        InvocationHandler handler = (_, method, arguments) -> {
+            try {
+                return method.getName().equals("heapBytes") ? bytes : method.invoke(platform, arguments);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+        };
+        return (BrokerPlatform) Proxy.newProxyInstance(
+                BrokerPlatform.class.getClassLoader(), new Class<?>[] {BrokerPlatform.class}, handler);
     }
 
     private static void awaitServing(Node node) {

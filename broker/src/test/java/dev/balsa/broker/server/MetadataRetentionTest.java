@@ -71,7 +71,16 @@ class MetadataRetentionTest {
             }
             BrokerCalls.create(brokers, 1, "after", 1, 2);
             BrokerCalls.produceWithRetry(brokers, 1, "before", 0, "kept");
-            brokers.start(3);
+            // Without space to store the snapshot, the broker waits for some.
+            ScriptedDisk disk = new ScriptedDisk();
+            disk.reportFree(1 << 20);
+            brokers.launch(3, brokers.options(3), disk);
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(30))
+                    .until(() ->
+                            disk.stateSpaceChecks() >= 5 || !brokers.fatal().isEmpty());
+            assertEquals(List.of(), brokers.fatal());
+            disk.reportFree(Long.MAX_VALUE);
             Awaitility.await()
                     .atMost(Duration.ofSeconds(30))
                     .ignoreExceptions()

@@ -66,9 +66,9 @@ class MonitoringTest {
         for (int partition = 0; partition < 3; partition++) {
             BrokerCalls.produceWithRetry(brokers, 1, "three", 0, "value");
             BrokerCalls.produceWithRetry(brokers, 1, "one", partition, "value");
-            commit("one", partition, 0);
+            commit("g", "one", partition, 0);
         }
-        commit("three", 0, 1);
+        commit("g", "three", 0, 1);
         eventually(() -> {
             assertEquals(2, sum("balsa_group_lag_records{group=\"g\",topic=\"three\"}"));
             assertEquals(3, sum("balsa_group_lag_records{group=\"g\",topic=\"one\"}"));
@@ -151,6 +151,25 @@ class MonitoringTest {
         assertEquals(1, sum("balsa_transactions_ended_total{outcome=\"aborted\"}"));
     }
 
+    @Test
+    void reportsTheLagOfGroupsThatHaveLeftTheHeap() throws Exception {
+        brokers = new LocalBrokers(directory, 1, 1)
+                .option("offsets.topic.num.partitions", "1")
+                .option("state.cache.bytes", "1");
+        launch(1, new NioFileIo());
+        eventually(() -> assertEquals(1, sum("balsa_ready ")));
+        BrokerCalls.create(brokers, 1, "t", 1, 1);
+        BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "first");
+        commit("stopped", "t", 0, 0);
+
+        // A restart leaves no group in the cache.
+        brokers.stop(1);
+        launch(1, new NioFileIo());
+        eventually(() -> assertEquals(1, sum("balsa_ready ")));
+        BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "second");
+        eventually(() -> assertEquals(2, sum("balsa_group_lag_records{group=\"stopped\",topic=\"t\"}")));
+    }
+
     private void launch(int id, FileIo files) throws Exception {
         Map<String, String> options = brokers.options(id);
         options.put("http.listener", "127.0.0.1:" + httpPort(id));
@@ -161,9 +180,9 @@ class MonitoringTest {
         return brokers.frontEndPort(id);
     }
 
-    private void commit(String topic, int partition, long offset) {
+    private void commit(String group, String topic, int partition, long offset) {
         CommitOffsetsRequest request = CommitOffsetsRequest.newBuilder()
-                .setGroup("g")
+                .setGroup(group)
                 .addOffsets(OffsetCommit.newBuilder()
                         .setTarget(BrokerCalls.target(topic, partition))
                         .setOffset(offset))

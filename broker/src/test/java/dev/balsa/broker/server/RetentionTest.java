@@ -195,7 +195,15 @@ class RetentionTest {
                     .until(() -> !segments(brokers, leader).containsKey("0".repeat(20) + ".log"));
             assertTrue(segments(brokers, leader).keySet().stream().allMatch(name -> name.matches("\\d{20}\\.log")));
 
-            brokers.start(lagging);
+            // Without space to store the snapshot, the replica waits for some.
+            ScriptedDisk disk = new ScriptedDisk();
+            disk.reportFree(1 << 20);
+            brokers.start(lagging, disk);
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(30))
+                    .until(() ->
+                            disk.stateSpaceChecks() >= 5 || !brokers.fatal().isEmpty());
+            disk.reportFree(Long.MAX_VALUE);
             long end = replica(brokers, leader).getLastIndex();
             Awaitility.await()
                     .atMost(Duration.ofSeconds(30))

@@ -8,10 +8,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** The real file system, with injectable disk-full errors, fsync failures and fsync stalls. */
 final class ScriptedDisk extends ForwardingFileIo {
+    private final AtomicInteger stateSpaceChecks = new AtomicInteger();
     private volatile boolean full;
     private volatile long freeBytes = Long.MAX_VALUE;
     private volatile @Nullable Path failingSyncs;
@@ -29,6 +31,11 @@ final class ScriptedDisk extends ForwardingFileIo {
     /** Limits the free space that the disk reports. Writes still succeed. */
     void reportFree(long bytes) {
         freeBytes = bytes;
+    }
+
+    /** Returns how often the state database has asked for the free space, which it does before each flush. */
+    int stateSpaceChecks() {
+        return stateSpaceChecks.get();
     }
 
     /** Makes every fsync under this directory fail. */
@@ -91,6 +98,9 @@ final class ScriptedDisk extends ForwardingFileIo {
 
     @Override
     public long usableBytes(Path directory) throws IOException {
+        if (directory.endsWith("state")) {
+            stateSpaceChecks.incrementAndGet();
+        }
         return full ? 0 : Math.min(freeBytes, super.usableBytes(directory));
     }
 }

@@ -177,7 +177,7 @@ record TransactionCalls(LocalBrokers brokers, int via) {
         return values;
     }
 
-    private static void check(PartitionError error) {
+    static void check(PartitionError error) {
         if (!error.getReason().isEmpty()) {
             throw GrpcErrors.toException(GrpcErrors.toFailure(error));
         }

@@ -156,9 +156,14 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** Starts a stopped broker as a child of this process, so that its exit code is available. */
     public Process start(int brokerId) throws IOException {
+        return start(brokerId, Map.of());
+    }
+
+    /** @param environment variables to add */
+    public Process start(int brokerId, Map<String, String> environment) throws IOException {
         List<String> command = new ArrayList<>(launcher.get());
         command.addAll(List.of("server", "start", "--config"));
-        return broker(brokerId).start(command, Map.of());
+        return broker(brokerId).start(command, environment);
     }
 
     public BrokerProcess broker(int brokerId) {

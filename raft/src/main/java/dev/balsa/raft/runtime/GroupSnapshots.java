@@ -54,4 +54,12 @@ public interface GroupSnapshots {
      * @throws IOException on failure, or if a different snapshot is staged; the replica halts
      */
     void install(SnapshotMetadata snapshot) throws IOException;
+
+    /**
+     * Whether this failure of {@link #stage} or {@link #install} can end without a restart, as a full disk can. The
+     * call is then repeated once a second, and the replica does not halt.
+     */
+    default boolean isTransient(IOException failure) {
+        return false;
+    }
 }

@@ -440,7 +440,7 @@ final class HostedGroup implements RaftGroup {
             if (!snapshotReads.isIdle()) {
                 snapshotReads.tick(isLeader());
             }
-            installer.advance();
+            installer.tick(nowNanos);
             delivery.run();
             callListener(application -> application.onTick(nowNanos));
             scheduleMaintenance(nowNanos);

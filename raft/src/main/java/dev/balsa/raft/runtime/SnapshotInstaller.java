@@ -3,7 +3,9 @@ package dev.balsa.raft.runtime;
 import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.Input;
 import dev.balsa.raft.log.SnapshotMetadata;
+import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,11 +14,15 @@ import org.jspecify.annotations.Nullable;
  * applied index, and the last step is repeated at startup.
  */
 final class SnapshotInstaller {
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final HostedGroup group;
     private final BlockingIo executor;
     private final CommitDelivery delivery;
     private final ArrayDeque<Effects.StageSnapshot> toStage = new ArrayDeque<>();
     private boolean isTaskRunning;
+    private boolean isBackingOff;
+    private long lastRetryNanos;
     private long resetSeq;
     private @Nullable SnapshotMetadata pendingReset;
     private @Nullable SnapshotMetadata toInstall;
@@ -66,9 +72,17 @@ final class SnapshotInstaller {
         return toStage.isEmpty() && pendingReset == null && toInstall == null;
     }
 
-    /** Starts the next step. Also retries if the executor was full. */
-    void advance() {
-        if (isTaskRunning || !group.isRunning()) {
+    /** Retries a step that failed transiently, or that the executor rejected. */
+    void tick(long nowNanos) {
+        if (!isBackingOff || nowNanos - lastRetryNanos >= RETRY_NANOS) {
+            isBackingOff = false;
+            lastRetryNanos = nowNanos;
+            advance();
+        }
+    }
+
+    private void advance() {
+        if (isTaskRunning || isBackingOff || !group.isRunning()) {
             return;
         }
         SnapshotMetadata snapshot = toInstall;
@@ -89,7 +103,7 @@ final class SnapshotInstaller {
         isTaskRunning = executor.submit(() -> snapshots.stage(staging.chunk()), failure -> {
             onTaskCompleted();
             if (failure != null) {
-                group.fail("failed to stage a snapshot chunk", failure);
+                onFailure(snapshots, "failed to stage a snapshot chunk", failure);
                 return;
             }
             onStaged(staging);
@@ -121,7 +135,7 @@ final class SnapshotInstaller {
         isTaskRunning = executor.submit(() -> snapshots.install(snapshot), failure -> {
             onTaskCompleted();
             if (failure != null) {
-                group.fail("failed to install the snapshot", failure);
+                onFailure(snapshots, "failed to install the snapshot", failure);
                 return;
             }
             onInstalled(snapshot);
@@ -138,6 +152,14 @@ final class SnapshotInstaller {
         toInstall = null;
         group.callListener(listener -> listener.onSnapshotInstalled(snapshot));
         delivery.resetTo(snapshot);
+    }
+
+    private void onFailure(GroupSnapshots snapshots, String step, IOException failure) {
+        if (snapshots.isTransient(failure)) {
+            isBackingOff = true;
+        } else {
+            group.fail(step, failure);
+        }
     }
 
     private void countIfStarted() {

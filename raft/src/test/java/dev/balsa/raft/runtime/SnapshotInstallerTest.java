@@ -197,6 +197,33 @@ class SnapshotInstallerTest {
     }
 
     @Test
+    void fullDiskDelaysStagingAndInstalling() {
+        TestCluster cluster = cluster(6, true);
+        TestCluster.Broker leader = cluster.awaitLeader(GROUP);
+        TestCluster.Broker lagging = follower(cluster, leader);
+        cluster.kill(lagging);
+        produce(cluster, leader, 10);
+        removeEntries(cluster);
+        TestSnapshots snapshots = snapshots(lagging);
+        snapshots.isDiskFull = true;
+        snapshots.onAllStaged = () -> snapshots.isDiskFull = true;
+        cluster.boot(lagging);
+        for (String step : List.of("staging", "installing")) {
+            snapshots.rejectedCalls = 0;
+            cluster.runUntil(step + " fails", 5_000, () -> snapshots.rejectedCalls == 1);
+            cluster.run(3_500);
+            assertTrue(
+                    snapshots.rejectedCalls >= 3 && snapshots.rejectedCalls <= 5, snapshots.rejectedCalls + " calls");
+            snapshots.isDiskFull = false;
+        }
+        cluster.runUntil(
+                "the follower has the state",
+                5_000,
+                () -> lagging.listener(GROUP).texts().equals(texts));
+        assertNull(lagging.listener(GROUP).haltReason);
+    }
+
+    @Test
     void stagingFailureHaltsReplica() {
         TestCluster cluster = cluster(5, true);
         TestCluster.Broker leader = cluster.awaitLeader(GROUP);

@@ -15,6 +15,8 @@ final class TestSnapshots implements GroupSnapshots {
     Runnable onAllStaged = () -> {};
     int failingOpens;
     boolean failsStaging;
+    boolean isDiskFull;
+    int rejectedCalls;
     int opened;
     int closed;
 
@@ -90,6 +92,7 @@ final class TestSnapshots implements GroupSnapshots {
 
     @Override
     public void stage(SnapshotChunk chunk) throws IOException {
+        requireSpace();
         if (failsStaging) {
             throw new IOException("injected failure");
         }
@@ -105,6 +108,7 @@ final class TestSnapshots implements GroupSnapshots {
 
     @Override
     public void install(SnapshotMetadata snapshot) throws IOException {
+        requireSpace();
         calls.add("install " + snapshot.id());
         if (snapshot.equals(installedAt)) {
             return;
@@ -118,5 +122,17 @@ final class TestSnapshots implements GroupSnapshots {
         installedAt = snapshot;
         staged = new byte[0];
         stagedFor = null;
+    }
+
+    private void requireSpace() throws IOException {
+        if (isDiskFull) {
+            rejectedCalls++;
+            throw new IOException("full");
+        }
+    }
+
+    @Override
+    public boolean isTransient(IOException failure) {
+        return "full".equals(failure.getMessage());
     }
 }

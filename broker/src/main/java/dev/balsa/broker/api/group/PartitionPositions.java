@@ -17,7 +17,9 @@ import dev.balsa.common.record.RecordBatch;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +65,22 @@ public final class PartitionPositions {
         Forwarding<List<Query>, Position> forwarding =
                 (leaderId, part, nanos) -> peers.positions(leaderId, part, nanos - nanos / 10);
         return fanOut(queries, forwarding, Math.max(TimeUnit.MILLISECONDS.toNanos(1), deadlineNanos - clock.nanos()));
+    }
+
+    /** Returns the log start and high watermark of each partition whose leader responds in time. */
+    public CompletableFuture<Map<PartitionId, Position>> findBounds(List<PartitionId> partitions, long deadlineNanos) {
+        List<Query> queries = partitions.stream()
+                .map(partition -> new Query(partition, OptionalLong.empty(), OptionalLong.empty()))
+                .toList();
+        return find(queries, deadlineNanos).thenApply(results -> {
+            Map<PartitionId, Position> found = new HashMap<>();
+            for (int i = 0; i < results.size(); i++) {
+                if (results.get(i) instanceof Result.Ok<Position>(var position)) {
+                    found.put(partitions.get(i), position);
+                }
+            }
+            return found;
+        });
     }
 
     private CompletableFuture<List<Result<Position>>> fanOut(

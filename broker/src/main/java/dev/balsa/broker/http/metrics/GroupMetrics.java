@@ -1,6 +1,5 @@
 package dev.balsa.broker.http.metrics;
 
-import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.GroupCoordinator;
@@ -14,14 +13,13 @@ import dev.balsa.broker.partition.ReplicaView;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.raft.runtime.MonotonicClock;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +27,6 @@ import org.slf4j.LoggerFactory;
 /**
  * Reports the consumer groups that this broker coordinates. The lag of a partition comes from the local replica if
  * there is one. For other partitions a scrape starts a lookup at their leaders, and reports the previous one.
- * Groups without members have a lag only while they are cached, which the most recently used are.
  */
 public final class GroupMetrics implements MetricSource {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMetrics.class);
@@ -50,6 +47,7 @@ public final class GroupMetrics implements MetricSource {
     private final Executor worker;
     private final MonotonicClock clock;
     private final int maxSeries;
+    private final EvictedGroupLags evicted;
     private final AtomicLong nextLookupNanos;
     private volatile Lookup lookup = new Lookup(0, Map.of());
 
@@ -69,6 +67,7 @@ public final class GroupMetrics implements MetricSource {
         this.worker = worker;
         this.clock = clock;
         this.maxSeries = maxSeries;
+        evicted = new EvictedGroupLags(metadata, positions, worker, clock, maxSeries);
         nextLookupNanos = new AtomicLong(clock.nanos());
     }
 
@@ -76,16 +75,19 @@ public final class GroupMetrics implements MetricSource {
     public void collect(Samples samples) {
         Map<String, Integer> states = new HashMap<>(Map.of("empty", 0, "rebalancing", 0, "stable", 0));
         Lags lags = new Lags();
-        for (GroupCoordinator coordinator : coordinators.all()) {
-            if (coordinator.view().leads()) {
-                CachedTable<Group> groups = coordinator.state().groups();
-                states.merge("empty", Math.toIntExact(groups.sizes().evicted()), Integer::sum);
-                for (Group group : groups.resident()) {
-                    states.merge(state(group), 1, Integer::sum);
-                    lags.add(group);
-                }
+        List<GroupCoordinator> led = coordinators.all().stream()
+                .filter(coordinator -> coordinator.view().leads())
+                .toList();
+        for (GroupCoordinator coordinator : led) {
+            CachedTable<Group> groups = coordinator.state().groups();
+            states.merge("empty", Math.toIntExact(groups.sizes().evicted()), Integer::sum);
+            for (Group group : groups.resident()) {
+                states.merge(state(group), 1, Integer::sum);
+                lags.add(group);
             }
         }
+        evicted.find(led)
+                .forEach(lag -> lags.byGroupAndTopic.putIfAbsent(List.of(lag.group(), lag.topic()), lag.records()));
         states.forEach((state, count) -> samples.add(Metric.GROUPS, count, state));
         samples.addLargest(Metric.GROUP_LAG_RECORDS, lags.byGroupAndTopic, maxSeries);
         samples.add(Metric.GROUP_LAG_UNKNOWN_OFFSETS, lags.unknown);
@@ -105,19 +107,12 @@ public final class GroupMetrics implements MetricSource {
         int unknown;
 
         void add(Group group) {
-            group.offsets().forEach((key, committed) -> {
-                TopicImage topic = image.topic(key.topicId());
-                if (topic == null || key.partition() >= topic.partitions().size()) {
-                    return;
-                }
-                long offset = committed
-                        .limitedBy(topic.partitions().get(key.partition()).cuts())
-                        .offset();
-                Long lag = find(new Cursor(group.name(), new PartitionId(topic.name(), key.partition())), offset);
+            forEachOffset(group, image, (partition, offset) -> {
+                Long lag = find(new Cursor(group.name(), partition), offset);
                 if (lag == null) {
                     unknown++;
                 } else {
-                    byGroupAndTopic.merge(List.of(group.name(), topic.name()), lag, Long::sum);
+                    byGroupAndTopic.merge(List.of(group.name(), partition.topic()), lag, Long::sum);
                 }
             });
         }
@@ -144,22 +139,16 @@ public final class GroupMetrics implements MetricSource {
         if (nowNanos - dueNanos < 0 || !nextLookupNanos.compareAndSet(dueNanos, nowNanos + LOOKUP_INTERVAL_NANOS)) {
             return;
         }
-        Map<PartitionId, Integer> indexes = new HashMap<>();
-        List<PartitionPositions.Query> queries = new ArrayList<>();
-        for (Cursor cursor : offsets.keySet()) {
-            if (indexes.putIfAbsent(cursor.partition(), queries.size()) == null) {
-                queries.add(
-                        new PartitionPositions.Query(cursor.partition(), OptionalLong.empty(), OptionalLong.empty()));
-            }
-        }
+        List<PartitionId> partitions =
+                offsets.keySet().stream().map(Cursor::partition).distinct().toList();
         var _ = positions
-                .find(queries, nowNanos + LOOKUP_INTERVAL_NANOS)
+                .findBounds(partitions, nowNanos + LOOKUP_INTERVAL_NANOS)
                 .thenAcceptAsync(
                         found -> {
                             Map<Cursor, Long> lags = new HashMap<>();
                             offsets.forEach((cursor, offset) -> {
-                                if (found.get(indexes.getOrDefault(cursor.partition(), -1))
-                                        instanceof Result.Ok<PartitionPositions.Position>(var log)) {
+                                PartitionPositions.Position log = found.get(cursor.partition());
+                                if (log != null) {
                                     lags.put(cursor, lag(offset, log.logStartOffset(), log.highWatermark()));
                                 }
                             });
@@ -172,7 +161,22 @@ public final class GroupMetrics implements MetricSource {
                 });
     }
 
-    private static long lag(long committedOffset, long logStartOffset, long highWatermark) {
+    /** Visits the group's committed offsets in the partitions that exist. */
+    static void forEachOffset(Group group, MetadataImage image, ObjLongConsumer<PartitionId> visitor) {
+        group.offsets().forEach((key, committed) -> {
+            TopicImage topic = image.topic(key.topicId());
+            if (topic != null && key.partition() < topic.partitions().size()) {
+                visitor.accept(
+                        new PartitionId(topic.name(), key.partition()),
+                        committed
+                                .limitedBy(
+                                        topic.partitions().get(key.partition()).cuts())
+                                .offset());
+            }
+        });
+    }
+
+    static long lag(long committedOffset, long logStartOffset, long highWatermark) {
         return Math.max(0, highWatermark - Math.max(committedOffset, logStartOffset));
     }
 }

@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.log.entry.AppendState;
+import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.SnapshotChunk;
 import dev.balsa.raft.log.SnapshotMetadata;
@@ -88,6 +89,11 @@ public final class ProducerSnapshots implements GroupSnapshots {
     @Override
     public boolean fetchFiles(Runnable whenDurable) {
         return prefix.fetch(stagedPrefixOffset, whenDurable);
+    }
+
+    @Override
+    public boolean isTransient(IOException failure) {
+        return DiskFull.isCauseOf(failure);
     }
 
     @Override

@@ -329,7 +329,6 @@ public final class StoredProducers implements ProducerStateStore {
 
     @Override
     public void stage(RaftGroupId group, SnapshotChunk chunk) throws IOException {
-
         staging(group).stage(chunk);
     }
 
@@ -395,8 +394,8 @@ public final class StoredProducers implements ProducerStateStore {
         StateBatch batch = new StateBatch();
         staging(group).discard(batch);
         store.write(batch);
-        store.flush();
         replaced.put(group, appliedIndex);
+        store.flush();
     }
 
     private static StateBatch clear(StateBatch batch, RaftGroupId group, byte... tables) {

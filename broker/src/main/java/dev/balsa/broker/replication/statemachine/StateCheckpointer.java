@@ -162,6 +162,11 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
     }
 
     @Override
+    public boolean isTransient(IOException failure) {
+        return DiskFull.isCauseOf(failure);
+    }
+
+    @Override
     public void install(SnapshotMetadata snapshot) throws IOException {
         // Replica tasks are derived from the difference between the last applied state and the snapshot.
         save();
