@@ -29,7 +29,11 @@ final class LimitsCommand extends AdminCommand {
 
     @Override
     protected void run() throws IOException {
-        List<Use> uses = admin().describeCluster().brokers().stream()
+        List<BrokerDescription> brokers = admin().describeCluster().brokers();
+        brokers.stream()
+                .filter(broker -> !broker.alive())
+                .forEach(broker -> terminal.progress("Broker " + broker.id() + " did not respond and is not listed."));
+        List<Use> uses = brokers.stream()
                 .flatMap(broker -> broker.limits().stream().map(limit -> new Use(broker.id(), limit)))
                 .toList();
         if (format.isJson()) {

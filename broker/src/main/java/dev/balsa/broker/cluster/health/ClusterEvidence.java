@@ -97,6 +97,15 @@ record ClusterEvidence(
         controllers.forEach(voter -> expected.add(voter.brokerId()));
         for (int id : expected) {
             BrokerReport report = reports.get(id);
+            if (report == null && id == selfId) {
+                problems.add(
+                        Kind.BROKER_NOT_READY,
+                        id,
+                        "broker " + id + " runs, but did not complete its own part of this check ("
+                                + failures.getOrDefault(id, "no report")
+                                + "); it may be overloaded, so check its CPU and its log, and repeat the check");
+                continue;
+            }
             if (report == null) {
                 problems.add(
                         Kind.BROKER_UNREACHABLE,

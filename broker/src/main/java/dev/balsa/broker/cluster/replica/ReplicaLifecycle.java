@@ -15,11 +15,15 @@ import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +63,11 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     private Map<RaftGroupId, PendingTask> pending = new LinkedHashMap<>();
 
     private boolean scheduled;
+
+    /** Replicas whose files may be deleted, the latest first. Guarded by {@code lock}. */
+    private final Deque<RaftGroupId> stopped = new ArrayDeque<>();
+
+    private boolean isDeleting;
 
     private volatile boolean isClosing;
 
@@ -184,13 +193,14 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                     remove(group, pendingTask, isCaughtUp);
                 }
             });
+            Set<PartitionId> occupied = new HashSet<>(removing.values());
             List<PartitionAssignment> toCreate = new ArrayList<>();
             for (Map.Entry<RaftGroupId, PendingTask> entry : batch.entrySet()) {
                 PartitionAssignment assignment = entry.getValue().assignment();
                 if (entry.getValue().task() != ReplicaTask.CREATE || assignment == null) {
                     continue;
                 }
-                if (removing.containsKey(entry.getKey()) || removing.containsValue(directory(assignment))) {
+                if (removing.containsKey(entry.getKey()) || occupied.contains(directory(assignment))) {
                     defer(entry.getKey(), entry.getValue());
                 } else if (localLogs.containsKey(entry.getKey())) {
                     dependencies.images().taskDone(entry.getKey(), ReplicaTask.CREATE);
@@ -284,8 +294,37 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                     group,
                     new PartitionId(log.descriptor().topic(), log.descriptor().partition()));
         }
-        Runnable whenStopped = () -> dependencies.worker().execute(() -> delete(group));
-        factory(log).stop(group, whenStopped);
+        factory(log).stop(group, () -> onStopped(group));
+    }
+
+    private void onStopped(RaftGroupId group) {
+        synchronized (lock) {
+            stopped.push(group);
+            if (isDeleting) {
+                return;
+            }
+            isDeleting = true;
+        }
+        dependencies.worker().execute(this::deleteNext);
+    }
+
+    /**
+     * Each deletion takes an fsync, so a large topic takes a minute. Deleting one replica per task lets new replicas be
+     * created meanwhile. The latest goes first, because a new topic of the same name may be waiting for its directory.
+     */
+    private void deleteNext() {
+        RaftGroupId group;
+        synchronized (lock) {
+            group = stopped.pop();
+        }
+        delete(group);
+        synchronized (lock) {
+            isDeleting = !stopped.isEmpty() && !isClosing;
+            if (!isDeleting) {
+                return;
+            }
+        }
+        dependencies.worker().execute(this::deleteNext);
     }
 
     private boolean isMember(RaftGroupId group) {
@@ -307,8 +346,10 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             }
             dependencies.images().taskDone(group, ReplicaTask.DELETE);
             removing.remove(group);
-            LOG.info("removed the replica of {}", group);
-            schedule();
+            LOG.info("Removed the replica of {}", group);
+            if (removing.isEmpty()) {
+                schedule();
+            }
         } catch (IOException | RuntimeException e) {
             if (e instanceof IOException failure && DiskFull.isCauseOf(failure)) {
                 // The log is gone by now, so the state database soon has space again.

@@ -67,6 +67,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.LongStream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -248,6 +249,34 @@ class ReplicaLifecycleTest {
         assertTrue(images.tasks().isEmpty());
         assertNotNull(restart().replicas.find(MINE));
         assertEquals(List.of(MINE), onDisk());
+    }
+
+    @Test
+    void createsReplicasWhileALargeTopicIsBeingDeleted() throws IOException {
+        instance();
+        commit(new TopicCreated("large", TOPIC, 1, new TreeMap<>()));
+        List<RaftGroupId> groups =
+                LongStream.rangeClosed(1, 20).mapToObj(RaftGroupId::new).toList();
+        for (int i = 0; i < groups.size(); i++) {
+            commit(new PartitionCreated(TOPIC, new PartitionImage(i, groups.get(i), List.of(SELF))));
+        }
+        runWork();
+        commit(new TopicDeleted(TOPIC));
+        work.remove().run();
+        Replicas replicas = instance().replicas;
+        Awaitility.await()
+                .until(() -> !work.isEmpty() && groups.stream().allMatch(group -> replicas.find(group) == null));
+
+        UUID topic = new UUID(6, 6);
+        RaftGroupId created = new RaftGroupId(21);
+        commit(
+                new TopicCreated("new", topic, 1, new TreeMap<>()),
+                new PartitionCreated(topic, new PartitionImage(0, created, List.of(SELF))));
+        while (replicas.find(created) == null) {
+            work.remove().run();
+        }
+        assertEquals(groups.size() - 1, images.tasks().size());
+        runWorkUntilNoTaskIsLeft();
     }
 
     @Test
