@@ -139,7 +139,8 @@ public final class GrpcErrors {
                 Failure.of(
                         ErrorReason.COMMIT_TIMEOUT,
                         "broker " + brokerId + " did not respond in time; the outcome is unknown");
-            case UNAVAILABLE, CANCELLED ->
+            // grpc-netty reports a write to a channel that has just closed as UNKNOWN.
+            case UNAVAILABLE, CANCELLED, UNKNOWN ->
                 Failure.of(
                         ErrorReason.LEADERSHIP_LOST,
                         "the connection to broker " + brokerId + " failed; the outcome is unknown");
