@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,6 +37,9 @@ class BrokerDiskTest {
     private static final int FAULTY_BROKER = 1;
     private static final int DISK_FAILED = 74;
     private static final long VOLUME_BYTES = 256L << 20;
+    /** The volume has room for about 110 MiB of records. This rate writes half of that until a test times out. */
+    private static final int RECORDS_PER_SECOND = 1_500;
+
     private static final List<String> OPTIONS = List.of("journal.file.bytes=8MiB", "journal.files=4");
     private static final Path HOME = Path.of("target/clusters/broker-disk").toAbsolutePath();
 
@@ -79,7 +83,7 @@ class BrokerDiskTest {
         awaitSoon(
                 "the cluster is healthy",
                 () -> cluster.balsa("cluster", "health").exitCode() == 0);
-        load = new KeyedLoad(cluster.bootstrap(), TOPIC, PARTITIONS, 24);
+        load = new KeyedLoad(cluster.bootstrap(), TOPIC, PARTITIONS, 24, RECORDS_PER_SECOND);
         load.start();
         awaitMore(2_000);
     }
@@ -116,7 +120,12 @@ class BrokerDiskTest {
 
     private void awaitMore(long records) {
         long target = load.acknowledgedCount() + records;
-        awaitSoon(records + " more records", () -> load.acknowledgedCount() >= target);
+        try {
+            awaitSoon(records + " more records", () -> load.acknowledgedCount() >= target);
+        } catch (ConditionTimeoutException e) {
+            throw new AssertionError(
+                    "writes have stopped: " + admin.describeCluster().problems(), e);
+        }
     }
 
     private boolean hasDiskState(String state) {
