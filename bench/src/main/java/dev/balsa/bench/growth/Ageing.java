@@ -17,7 +17,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Shortens every expiry to a minute, so that half an hour shows what a month does. */
+/** Shortens every expiry to a minute, and the internal logs likewise, so that half an hour shows what a month does. */
 @Command(
         name = "ageing",
         description = {
@@ -50,7 +50,9 @@ public final class Ageing extends ClusterScenario {
                         trial,
                         "producer.id.expiration.ms=60000",
                         "transactional.id.expiration.ms=60000",
-                        "offsets.retention.minutes=1");
+                        "offsets.retention.minutes=1",
+                        "metadata.max.retention.bytes=128KiB",
+                        "metadata.log.segment.bytes=64KiB");
                 BrokerClient client = new BrokerClient(cluster.processes().endpoint(1));
                 Workers workers = new Workers()) {
             cluster.start();

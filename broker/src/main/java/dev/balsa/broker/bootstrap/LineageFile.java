@@ -1,6 +1,7 @@
 package dev.balsa.broker.bootstrap;
 
 import com.google.protobuf.CodedOutputStream;
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.proto.internal.v1.LineageState;
@@ -11,6 +12,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.function.IntSupplier;
 import java.util.zip.CRC32C;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
@@ -32,9 +34,14 @@ final class LineageFile {
     private final FileIo io;
     private final Path directory;
     private final Path path;
+    private final IntSupplier featureLevel;
     private long sequence = -1;
+    private boolean omitsPeers;
+    /** Proves the feature level while the local metadata is behind, as after a rebuild of the state database. */
+    private boolean wasCompressed;
 
-    LineageFile(FileIo io, Path directory) {
+    LineageFile(FileIo io, Path directory, IntSupplier featureLevel) {
+        this.featureLevel = featureLevel;
         this.io = io;
         this.directory = directory;
         this.path = directory.resolve(NAME);
@@ -64,6 +71,7 @@ final class LineageFile {
                     throw new IOException(
                             path + " has format version " + version + ". Start the newer Balsa that wrote it.");
                 }
+                wasCompressed |= version == COMPRESSED_VERSION;
                 if (number > sequence) {
                     sequence = number;
                     InputStream bytes = new ByteArrayInputStream(slot.array(), HEADER_BYTES, length);
@@ -81,19 +89,40 @@ final class LineageFile {
         return newest;
     }
 
-    /** Durably replaces the state. Returns false, and writes nothing, if it does not fit. */
+    /**
+     * Durably replaces the state. Returns false, and writes nothing, if it does not fit even when compressed. Below the
+     * feature level for compression, the file omits the first peers instead, as earlier versions do.
+     */
     boolean write(LineageState state) throws IOException {
         long next = sequence + 1;
         ByteBuffer slot = encode(next, state);
         if (slot.remaining() > SLOT_BYTES) {
             return false;
         }
+        boolean mustOmit = state.getSerializedSize() > MAX_STATE_BYTES && !mayCompress();
+        if (mustOmit) {
+            LineageState.Builder shortened = state.toBuilder();
+            while (shortened.build().getSerializedSize() > MAX_STATE_BYTES) {
+                shortened.removePeers(0);
+            }
+            slot = encode(next, shortened.build());
+        }
         try (FileHandle file = io.open(path)) {
             file.write(slot, (next % 2) * SLOT_BYTES);
             file.force();
         }
         sequence = next;
+        omitsPeers = mustOmit;
         return true;
+    }
+
+    /** Whether the feature level has been raised since a write that had to omit peers. */
+    boolean canAddOmittedPeers() {
+        return omitsPeers && mayCompress();
+    }
+
+    private boolean mayCompress() {
+        return wasCompressed || featureLevel.getAsInt() >= FeatureLevel.COMPRESSED_LINEAGES;
     }
 
     private void create() throws IOException {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,11 +48,17 @@ public final class LineageStore {
      *
      * @param start random id, time and recovered journal positions of this start
      * @param positions the current durable position of each journal; called on any thread
+     * @param featureLevel the level in the local metadata; called on any thread
      */
     public static LineageStore open(
-            FileIo io, Path directory, NodeState self, DirectoryStart start, Supplier<List<Long>> positions)
+            FileIo io,
+            Path directory,
+            NodeState self,
+            DirectoryStart start,
+            Supplier<List<Long>> positions,
+            IntSupplier featureLevel)
             throws IOException {
-        LineageFile file = new LineageFile(io, directory);
+        LineageFile file = new LineageFile(io, directory, featureLevel);
         LineageState.Builder state = file.read().toBuilder();
         DirectoryLineage.Builder own = state.getOwnBuilder()
                 .setNodeId(self.getNodeId())
@@ -169,7 +176,7 @@ public final class LineageStore {
 
     /** Makes all changes durable. Blocks. */
     public synchronized void flush() throws IOException {
-        if (dirty) {
+        if (dirty || file.canAddOmittedPeers()) {
             write();
         }
     }

@@ -184,7 +184,7 @@ public final class BrokerKeys {
             "metadata.max.retention.bytes",
             ConfigType.bytes(4 << 10, 1 << 30),
             "16MiB",
-            "Amount of metadata log to retain. A broker that lags further receives a snapshot.");
+            "Amount of the metadata log, and of each partition of the internal topics, to retain. A broker that lags further receives a snapshot.");
     public static final ConfigKey<Integer> GROUP_TOPIC_PARTITIONS = key(
             "offsets.topic.num.partitions",
             ConfigType.number(1, 1_000),

@@ -1,7 +1,7 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -33,11 +33,12 @@ final class CapacityCheck {
         for (int id : image.brokers().keySet()) {
             BrokerCapacity capacity = live.capacity(id);
             if (partitions > capacity.maxPartitions()) {
-                throw failure(
-                        ErrorReason.INVALID_PARTITIONS,
-                        "the cluster would have " + partitions + " partitions, but the heap of node " + id
-                                + " holds the metadata of " + capacity.maxPartitions()
-                                + "; delete topics, request fewer partitions or raise its heap (-Xmx in BALSA_JAVA_OPTS)");
+                throw Limit.PARTITIONS
+                        .failure(
+                                ErrorReason.INVALID_PARTITIONS,
+                                "the cluster would have " + partitions + " partitions, but the heap of node " + id
+                                        + " holds the metadata of " + capacity.maxPartitions())
+                        .toException();
             }
             // A broker has at most one replica per partition, which spares most clusters the count.
             if (added.containsKey(id) && partitions > capacity.maxReplicas()) {
@@ -76,13 +77,14 @@ final class CapacityCheck {
     private static void requireReplicas(ErrorReason reason, int brokerId, int replicas, BrokerCapacity capacity)
             throws FailureException {
         if (replicas > capacity.maxReplicas()) {
-            throw failure(
-                    reason,
-                    "broker " + brokerId + " would host " + replicas + " replicas, but its heap and journal hold "
-                            + capacity.maxReplicas()
-                            + "; delete topics, request fewer replicas, add brokers, or raise its"
-                            + " heap (-Xmx in BALSA_JAVA_OPTS, " + 2 * BrokerCapacity.HEAP_BYTES_PER_REPLICA / 1024
-                            + " KiB per replica) and, if it was lowered, journal.files");
+            throw Limit.REPLICAS
+                    .failure(
+                            reason,
+                            "broker " + brokerId + " would host " + replicas
+                                    + " replicas, but its heap and journal hold "
+                                    + capacity.maxReplicas()
+                                    + ", at " + 2 * BrokerCapacity.HEAP_BYTES_PER_REPLICA / 1024 + " KiB of -Xmx each")
+                    .toException();
         }
     }
 
@@ -97,9 +99,5 @@ final class CapacityCheck {
             count += isHosted ? 1 : 0;
         }
         return count;
-    }
-
-    private static FailureException failure(ErrorReason reason, String message) {
-        return Failure.of(reason, message).toException();
     }
 }

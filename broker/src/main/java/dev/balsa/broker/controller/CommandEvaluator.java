@@ -14,6 +14,7 @@ import dev.balsa.broker.controller.ControllerCommand.RegisterBroker;
 import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
@@ -269,10 +270,11 @@ final class CommandEvaluator {
         }
         int present = image.partitions().size();
         if (present + added > settings.maxPartitions()) {
-            throw failure(
-                    ErrorReason.INVALID_PARTITIONS,
-                    "the cluster has " + present + " partitions and allows at most " + settings.maxPartitions()
-                            + "; delete topics or request fewer partitions");
+            throw Limit.PARTITIONS
+                    .failure(
+                            ErrorReason.INVALID_PARTITIONS,
+                            "the cluster has " + present + " partitions and allows at most " + settings.maxPartitions())
+                    .toException();
         }
     }
 

@@ -3,6 +3,10 @@ package dev.balsa.broker.controller;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.limit.Rejections;
+import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
@@ -53,6 +57,7 @@ public final class MetadataGroup implements Controller {
 
     private final MetadataDependencies dependencies;
     private final CommandEvaluator evaluator;
+    private final Rejections rejections = new Rejections();
     private final StateMachineRuntime<MetadataImage, CommandRequest, MetadataRecord> runtime;
 
     private Future<?> advancing = CompletableFuture.completedFuture(null);
@@ -90,6 +95,7 @@ public final class MetadataGroup implements Controller {
     @Override
     public CompletableFuture<CommandReply> submit(ControllerCommand command, long deadlineNanos) {
         CommandRequest request = new CommandRequest(command, deadlineNanos);
+        request.countRejection(rejections);
         runtime.submit(request);
         return request.reply();
     }
@@ -135,6 +141,18 @@ public final class MetadataGroup implements Controller {
                 .map(ReplicaId::brokerId)
                 .collect(Collectors.toSet());
         advancing = submit(new ControllerCommand.AdvanceMoves(members), nowNanos + 10 * ADVANCE_INTERVAL_NANOS);
+    }
+
+    /** Measures the limits that the controller enforces. A rejection counts on the node that was active controller. */
+    public List<LimitUsage> limits(long hostedReplicas, BrokerCapacity capacity) {
+        MetadataImage image = runtime.state();
+        List<LimitUsage> limits = new ArrayList<>(SecurityControl.limits(image.security(), rejections));
+        limits.add(rejections.usage(Limit.REPLICAS, hostedReplicas, capacity.maxReplicas()));
+        limits.add(rejections.usage(
+                Limit.PARTITIONS,
+                image.partitions().size(),
+                Math.min(capacity.maxPartitions(), dependencies.settings().maxPartitions())));
+        return limits;
     }
 
     /** The Raft status as of the last role or configuration change. */

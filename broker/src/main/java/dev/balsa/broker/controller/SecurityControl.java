@@ -2,6 +2,9 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.MetadataRecord.SecurityChanged;
@@ -35,7 +38,17 @@ final class SecurityControl {
     /** Keeps the listings of users and quotas, which have no pages, below 3 MiB. */
     private static final int MAX_USERS_OR_QUOTAS = 5_000;
 
+    /** Every node holds them in its heap. */
+    private static final int MAX_ACLS = 50_000;
+
     private SecurityControl() {}
+
+    static List<LimitUsage> limits(SecurityImage security, Rejections rejections) {
+        return List.of(
+                rejections.usage(Limit.ACLS, security.acls().size(), MAX_ACLS),
+                rejections.usage(Limit.USERS, security.users().size(), MAX_USERS_OR_QUOTAS),
+                rejections.usage(Limit.QUOTAS, security.quotas().size(), MAX_USERS_OR_QUOTAS));
+    }
 
     static CommandDecision decide(MetadataImage image, SecurityRequest request) throws FailureException {
         SecurityImage security = image.security();
@@ -45,13 +58,6 @@ final class SecurityControl {
             case SecurityRequest.AlterUser alter -> alterUser(security, alter);
             case SecurityRequest.SetQuota set -> setQuota(security, set);
         };
-        long added = changes.stream()
-                .filter(change -> !security.entries().containsKey(change.entry().key()))
-                .count();
-        if (added > 0 && security.entries().size() + added > SecurityImage.MAX_ENTRIES) {
-            throw invalid("a cluster can have " + SecurityImage.MAX_ENTRIES
-                    + " ACLs, users and quotas; replace literal ACLs by prefixed ones");
-        }
         return new CommandDecision(
                 List.copyOf(changes),
                 new CommandResult.SecurityChanged(
@@ -88,6 +94,9 @@ final class SecurityControl {
             missing.add(acl.validated());
         }
         missing.removeIf(acl -> security.entries().containsKey(acl.key()));
+        if (!missing.isEmpty()) {
+            checkRoom(Limit.ACLS, "ACLs", security.acls().size() + missing.size(), MAX_ACLS);
+        }
         return missing.stream().map(SecurityControl::put).toList();
     }
 
@@ -117,7 +126,7 @@ final class SecurityControl {
         }
         Map<ScramMechanism, ScramCredential> credentials = new EnumMap<>(ScramMechanism.class);
         if (before == null) {
-            checkRoom("users", security.users().size());
+            checkRoom(Limit.USERS, "users", security.users().size() + 1, MAX_USERS_OR_QUOTAS);
         } else {
             before.credentials().forEach(credential -> credentials.put(credential.mechanism(), credential));
         }
@@ -140,7 +149,7 @@ final class SecurityControl {
             return List.of();
         }
         if (before.equals(none)) {
-            checkRoom("quotas", security.quotas().size());
+            checkRoom(Limit.QUOTAS, "quotas", security.quotas().size() + 1, MAX_USERS_OR_QUOTAS);
         }
         return List.of(new SecurityChanged(after, after.equals(none)));
     }
@@ -151,9 +160,10 @@ final class SecurityControl {
         }
     }
 
-    private static void checkRoom(String kind, int present) throws FailureException {
-        if (present >= MAX_USERS_OR_QUOTAS) {
-            throw invalid("a cluster can have " + MAX_USERS_OR_QUOTAS + " " + kind + "; delete unused ones");
+    private static void checkRoom(Limit limit, String kind, int needed, int max) throws FailureException {
+        if (needed > max) {
+            throw limit.failure(ErrorReason.INVALID_REQUEST, "a cluster can have " + max + " " + kind)
+                    .toException();
         }
     }
 

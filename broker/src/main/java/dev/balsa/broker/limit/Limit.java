@@ -14,8 +14,10 @@ public enum Limit {
             Effect.REJECTION,
             "close unused clients, or raise max.connections and the open file limit of the process"),
     REPLICAS(Unit.COUNT, Effect.NOTICE, "delete topics, add brokers, or raise the heap and journal.files"),
-    PARTITIONS(Unit.COUNT, Effect.NOTICE, "delete topics, or raise the heap of every node"),
-    USERS_AND_ACLS(Unit.COUNT, Effect.NOTICE, "delete unused users, ACLs and quotas, or use prefixed ACLs"),
+    PARTITIONS(Unit.COUNT, Effect.NOTICE, "delete topics or, for up to 100,000, raise the heap of every node"),
+    ACLS(Unit.COUNT, Effect.NOTICE, "delete unused ACLs, or replace literal ones by prefixed ones"),
+    USERS(Unit.COUNT, Effect.NOTICE, "delete unused users, or authenticate with certificates or tokens"),
+    QUOTAS(Unit.COUNT, Effect.NOTICE, "delete unused quotas, or use the default quota"),
     PRODUCERS(
             Unit.COUNT, Effect.REJECTION, "reuse producers, lower producer.id.expiration.ms, or raise state.max.bytes"),
     TRANSACTIONAL_IDS(

@@ -11,8 +11,11 @@ public final class FeatureLevel {
     /** The lowest level that this version supports. */
     public static final int BASELINE = 8;
 
+    /** Version 2 of the file {@code balsa.history}. */
+    public static final int COMPRESSED_LINEAGES = 9;
+
     /** The highest level that this version supports; new clusters start at it. */
-    public static final int LATEST = BASELINE;
+    public static final int LATEST = COMPRESSED_LINEAGES;
 
     private FeatureLevel() {}
 

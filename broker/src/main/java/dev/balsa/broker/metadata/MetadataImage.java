@@ -126,4 +126,12 @@ public record MetadataImage(
     public MetadataImage withVersion(long newVersion) {
         return new ImageBuilder(this).version(newVersion).image();
     }
+
+    /**
+     * Whether the group's partition has been deleted. Ids are allocated in order and never reused, so even a stale
+     * image cannot mistake a new group.
+     */
+    public boolean isDeleted(RaftGroupId group) {
+        return !group.equals(RaftGroupId.METADATA) && group.value() < nextGroupId && partition(group) == null;
+    }
 }

@@ -11,6 +11,7 @@ import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
+import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;
@@ -153,6 +154,10 @@ public final class Broker implements AutoCloseable {
 
     int quiescentReplicas() {
         return replication.host.quiescentReplicas();
+    }
+
+    LeadershipTable leaderships() {
+        return replication.leaderships;
     }
 
     GrpcPeerTransport peers() {

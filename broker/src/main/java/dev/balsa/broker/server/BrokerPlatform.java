@@ -48,4 +48,7 @@ public interface BrokerPlatform {
 
     /** The maximum heap size, to which memory budgets are scaled. */
     long heapBytes();
+
+    /** The maximum size of all direct buffers. */
+    long directMemoryBytes();
 }

@@ -49,7 +49,7 @@ public final class BrokerSettings {
     private static final int EARLY_ELECTION_TICKS = 4;
     private static final int JOURNAL_BLOCK_BYTES = 4 << 10;
     private static final int MAX_PARTITIONS_PER_TOPIC = 10_000;
-    static final int MAX_PARTITIONS = 100_000;
+    private static final int MAX_PARTITIONS = 100_000;
     private static final long MIN_STATE_BYTES = 48L << 20;
     // The disk space of a row in the state database and in its snapshot file.
     private static final int BYTES_PER_PRODUCER = 256;

@@ -116,7 +116,8 @@ final class ControlPlane {
                 storage.state()::failure,
                 context.fatal());
 
-        memory = ClientMemory.forHeap(context.dependencies().platform().heapBytes());
+        BrokerPlatform platform = context.dependencies().platform();
+        memory = ClientMemory.forMemory(platform.heapBytes(), platform.directMemoryBytes());
         connections = connectionBudget(context, metadata);
         BrokerTls tls = node.security().tls();
         conditions = new ConditionMonitor(

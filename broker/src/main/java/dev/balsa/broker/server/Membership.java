@@ -73,7 +73,8 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
                     stores.getFirst().directory(),
                     self,
                     start,
-                    () -> stores.stream().map(LogDirectory::journalPosition).toList());
+                    () -> stores.stream().map(LogDirectory::journalPosition).toList(),
+                    () -> image().featureLevel());
             opened.onClose("directory lineages", lineages::flush);
             addresses =
                     new ClusterAddresses(storage.controllers(), this::image, settings.controllerAddresses(), prober);

@@ -53,10 +53,11 @@ final class Replication {
             host.wakeListeners();
         }
         lastImage = delta.image();
-        delta.deleted().forEach(deleted -> {
-            leaderships.remove(deleted.partition().group());
-            elections.remove(deleted.partition().group());
-        });
+        if (!delta.deleted().isEmpty() || !delta.created().isEmpty()) {
+            // Covers earlier deletions too: replicas and peers report a group's leader until they have stopped it.
+            leaderships.removeIf(lastImage::isDeleted);
+            elections.removeIf(lastImage::isDeleted);
+        }
         if (delta.brokersChanged()) {
             context.threads().control().execute(transport::onAddressesChanged);
         }

@@ -24,10 +24,8 @@ import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionDependencies;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerCapacity;
-import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.partition.PartitionDependencies;
@@ -45,7 +43,6 @@ import dev.balsa.broker.replication.reassignment.ReassignmentReporter;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.statemachine.RecordEntryFactory;
 import dev.balsa.broker.replication.time.MajorityClock;
-import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.LogDirectory;
 import dev.balsa.log.PartitionLog;
@@ -165,7 +162,6 @@ final class StateMachines {
 
     /** Measures the limits of the replicated state. Thread-safe. */
     List<LimitUsage> limits() {
-        MetadataImage image = metadata.image();
         List<LimitUsage> limits = new ArrayList<>(budgets.producers().limits());
         limits.add(budgets.aborted().limit());
         limits.addAll(coordinators.limits(settings.groupTopicPartitions()));
@@ -175,14 +171,7 @@ final class StateMachines {
                         .mapToLong(LogDirectory::groupCount)
                         .sum()
                 - 1;
-        limits.add(new LimitUsage(Limit.REPLICAS, hosted, capacity.maxReplicas(), 0));
-        limits.add(new LimitUsage(
-                Limit.PARTITIONS,
-                image.partitions().size(),
-                Math.min(capacity.maxPartitions(), BrokerSettings.MAX_PARTITIONS),
-                0));
-        limits.add(
-                new LimitUsage(Limit.USERS_AND_ACLS, image.security().entries().size(), SecurityImage.MAX_ENTRIES, 0));
+        limits.addAll(controller.limits(hosted, capacity));
         return limits;
     }
 

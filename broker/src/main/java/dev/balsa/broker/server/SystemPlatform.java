@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.broker.replication.store.RocksStateStore;
 import dev.balsa.broker.replication.store.StateStore;
@@ -11,6 +12,7 @@ import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -82,5 +84,13 @@ final class SystemPlatform implements BrokerPlatform {
     @Override
     public long heapBytes() {
         return Runtime.getRuntime().maxMemory();
+    }
+
+    @Override
+    public long directMemoryBytes() {
+        long configured = Long.parseLong(ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+                .getVMOption("MaxDirectMemorySize")
+                .getValue());
+        return configured > 0 ? configured : heapBytes();
     }
 }

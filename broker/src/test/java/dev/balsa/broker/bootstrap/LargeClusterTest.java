@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.proto.internal.v1.DirectoryLineage;
 import dev.balsa.proto.internal.v1.DirectoryStart;
 import dev.balsa.proto.internal.v1.NodeState;
@@ -73,7 +74,7 @@ class LargeClusterTest {
     }
 
     @Test
-    void lineagesOfThreeHundredNodesFitTheFile() throws IOException {
+    void lineagesOfThreeHundredNodesFitTheFileOnceTheFeatureLevelAllowsIt() throws IOException {
         Random random = new Random(1);
         Map<String, Long> partners = new HashMap<>();
         IntStream.range(0, 300)
@@ -85,6 +86,13 @@ class LargeClusterTest {
                     .putAllPartners(partners)
                     .build());
         }
-        assertEquals(300 + NODES - 1, nodes[0].restart().store.peers().size());
+        cluster.featureLevel = FeatureLevel.BASELINE;
+        assertTrue(nodes[0].restart().store.peers().size() < 75);
+
+        cluster.featureLevel = FeatureLevel.COMPRESSED_LINEAGES;
+        TestNode upgraded = nodes[0].restart();
+        // The metadata of a starting node may be behind.
+        cluster.featureLevel = FeatureLevel.UNSET;
+        assertEquals(300 + NODES - 1, upgraded.restart().restart().store.peers().size());
     }
 }

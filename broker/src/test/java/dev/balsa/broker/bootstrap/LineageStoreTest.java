@@ -3,6 +3,7 @@ package dev.balsa.broker.bootstrap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.io.FileHandle;
@@ -43,7 +44,8 @@ class LineageStoreTest {
                         .setTimeMs(starts)
                         .addPositions(position)
                         .build(),
-                () -> List.of(position));
+                () -> List.of(position),
+                () -> FeatureLevel.LATEST);
     }
 
     @Test

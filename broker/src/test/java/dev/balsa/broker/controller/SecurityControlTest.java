@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -23,6 +26,8 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 class SecurityControlTest {
@@ -75,6 +80,46 @@ class SecurityControlTest {
         assertRejected(
                 ErrorReason.INVALID_REQUEST,
                 new SecurityRequest.SetQuota("User:a", OptionalLong.of(-1), OptionalLong.empty()));
+    }
+
+    @Test
+    void usersHaveALimit() throws FailureException {
+        List<ScramCredential> credentials = user("any").credentials();
+        exhaust(
+                Limit.USERS,
+                id -> new SecurityRequest.AlterUser("u" + id, credentials, Set.of()),
+                new SecurityRequest.AlterUser("u0", List.of(), EnumSet.allOf(ScramMechanism.class)));
+    }
+
+    @Test
+    void quotasHaveALimit() throws FailureException {
+        exhaust(
+                Limit.QUOTAS,
+                id -> new SecurityRequest.SetQuota("User:" + id, OptionalLong.of(2_000), OptionalLong.empty()),
+                new SecurityRequest.SetQuota("User:0", OptionalLong.of(0), OptionalLong.empty()));
+    }
+
+    private void exhaust(Limit limit, IntFunction<SecurityRequest> set, SecurityRequest deleteOne)
+            throws FailureException {
+        Rejections rejections = new Rejections();
+        Supplier<LimitUsage> usage = () -> SecurityControl.limits(image.security(), rejections).stream()
+                .filter(each -> each.limit() == limit)
+                .findAny()
+                .orElseThrow();
+        int max = (int) usage.get().max();
+        for (int id = 0; id < max; id++) {
+            if (id % (max / 10) == 0) {
+                assertEquals(id >= 0.8 * max, usage.get().level() == LimitUsage.Level.WARNING);
+            }
+            decide(set.apply(id));
+        }
+        rejections.count(assertThrows(FailureException.class, () -> decide(set.apply(max)))
+                .failure());
+        assertEquals(new LimitUsage(limit, max, max, 1), usage.get());
+
+        decide(set.apply(1));
+        decide(deleteOne);
+        assertEquals(1, decide(set.apply(max)));
     }
 
     private static ScramUser user(String name) throws FailureException {

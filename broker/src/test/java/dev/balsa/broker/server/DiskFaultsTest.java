@@ -177,4 +177,20 @@ class DiskFaultsTest {
         assertReadable(slow);
         assertEquals(List.of(), brokers.fatal());
     }
+
+    @Test
+    void slowBrokerIsReportedAndTransfersLeadershipUntilItRecovers() {
+        int slow = leaders(2).get(0);
+        int other = slow % 3 + 1;
+        Callable<Boolean> isReported = () -> BrokerCalls.cluster(brokers, other).getWarningsList().stream()
+                .anyMatch(warning -> warning.getKind().equals("BROKER_SLOW") && warning.getBrokerId() == slow);
+        disk(slow).delaySyncs(Duration.ofMillis(600));
+        TransactionCalls.eventually(() -> {
+            writeToAll(other);
+            return isReported.call() && !leaders(other).contains(slow);
+        });
+        disk(slow).release();
+        TransactionCalls.eventually(() -> !isReported.call());
+        assertReadable(slow);
+    }
 }

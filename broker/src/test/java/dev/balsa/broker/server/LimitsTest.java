@@ -2,18 +2,26 @@ package dev.balsa.broker.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.AclEntry;
+import dev.balsa.proto.v1.AclOperationType;
+import dev.balsa.proto.v1.AclPermissionType;
+import dev.balsa.proto.v1.AclResourceType;
 import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.Appended;
 import dev.balsa.proto.v1.BrokerLimit;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
+import dev.balsa.proto.v1.CreateAclsRequest;
 import dev.balsa.proto.v1.CreateTopicRequest;
+import dev.balsa.proto.v1.DeleteAclsRequest;
 import dev.balsa.proto.v1.DeleteGroupRequest;
 import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.DescribeReplicationRequest;
@@ -33,9 +41,11 @@ import dev.balsa.proto.v1.PartitionWriteResult;
 import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ProducerSequence;
+import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransactionalProducer;
+import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -69,7 +79,7 @@ class LimitsTest {
     @BeforeEach
     void configure() throws IOException {
         // Without a cache, every idle producer, id and group is read from RocksDB.
-        brokers = new LocalBrokers(directory, 1, 1)
+        brokers = new LocalBrokers(directory, 3, 1)
                 .option("state.cache.bytes", "1")
                 .option("offsets.topic.num.partitions", "1")
                 .option("transaction.state.log.num.partitions", "1")
@@ -312,22 +322,83 @@ class LimitsTest {
     void replicas() throws Exception {
         brokers.assumeHeap(SMALL_HEAP_BYTES);
         start();
+        exhaustWithATopic(Limit.REPLICAS);
+    }
+
+    @Test
+    void partitions() throws Exception {
+        // One or two brokers run out of room for replicas first.
+        brokers.assumeHeap(SMALL_HEAP_BYTES);
+        start();
+        brokers.start(2);
+        brokers.start(3);
+        BrokerCalls.awaitReady(brokers);
+        exhaustWithATopic(Limit.PARTITIONS);
+    }
+
+    private void exhaustWithATopic(Limit limit) {
         var topics = TopicServiceGrpc.newBlockingStub(brokers.channel(1));
-        int room = (int) limit(Limit.REPLICAS).getMax() - 1;
+        int room = (int) limit(limit).getMax() - 1;
         BrokerCalls.create(brokers, 1, "wide", room, 1);
-        TransactionCalls.eventually(() -> reports("LIMIT_NEAR", Limit.REPLICAS));
+        TransactionCalls.eventually(() -> reports("LIMIT_NEAR", limit));
         assertEquals(ErrorReason.INVALID_PARTITIONS, TransactionCalls.reason(() -> {
             var _ = topics.createTopic(CreateTopicRequest.newBuilder()
                     .setName("more")
                     .setPartitions(1)
                     .build());
         }));
+        assertEquals(1, limit(limit).getRejections());
 
         BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "established");
         var _ = topics.deleteTopic(
                 DeleteTopicRequest.newBuilder().setName("wide").build());
-        TransactionCalls.eventually(() -> !reports("LIMIT_NEAR", Limit.REPLICAS));
+        TransactionCalls.eventually(() -> !reports("LIMIT_NEAR", limit));
         BrokerCalls.create(brokers, 1, "more", 1, 1);
+    }
+
+    @Test
+    void deletedPartitionsDoNotFillTheLeadershipTable() throws Exception {
+        start();
+        Broker broker = brokers.broker(1);
+        RaftGroupId group = broker.image().partitions().keySet().iterator().next();
+        BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "value");
+        var _ = TopicServiceGrpc.newBlockingStub(brokers.channel(1))
+                .deleteTopic(DeleteTopicRequest.newBuilder().setName("t").build());
+        TransactionCalls.eventually(() -> limit(Limit.REPLICAS).getUsed() == 0);
+        // The claim of a peer that has not seen the deletion yet.
+        broker.leaderships().observe(group, 9, 2);
+
+        BrokerCalls.create(brokers, 1, "next", 1, 1);
+        assertNull(broker.leaderships().leadership(group));
+        assertNotNull(broker.leaderships().leadership(RaftGroupId.METADATA));
+    }
+
+    @Test
+    void acls() throws Exception {
+        start();
+        var security = SecurityServiceGrpc.newBlockingStub(brokers.channel(1));
+        IntConsumer addThousand = user -> {
+            CreateAclsRequest.Builder request = CreateAclsRequest.newBuilder();
+            IntStream.range(0, 1_000)
+                    .forEach(topic -> request.addAclsBuilder()
+                            .setPrincipal("User:" + user)
+                            .setResourceType(AclResourceType.ACL_RESOURCE_TYPE_TOPIC)
+                            .setResourceName("t" + topic)
+                            .setOperation(AclOperationType.ACL_OPERATION_TYPE_READ)
+                            .setPermission(AclPermissionType.ACL_PERMISSION_TYPE_ALLOW));
+            TransactionCalls.retry(() -> security.createAcls(request.build()));
+        };
+        IntStream.range(0, 40).forEach(addThousand);
+        TransactionCalls.eventually(() -> reports("LIMIT_NEAR", Limit.ACLS));
+        IntStream.range(40, 50).forEach(addThousand);
+        assertEquals(ErrorReason.INVALID_REQUEST, TransactionCalls.reason(() -> addThousand.accept(50)));
+        assertEquals(1, limit(Limit.ACLS).getRejections());
+
+        addThousand.accept(1);
+        var _ = security.deleteAcls(DeleteAclsRequest.newBuilder()
+                .addFilters(AclEntry.newBuilder().setPrincipal("User:0"))
+                .build());
+        addThousand.accept(50);
     }
 
     private void expireRecords() {

@@ -7,8 +7,10 @@ import dev.balsa.log.io.NioFileIo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** The real file system, with injectable disk-full errors, fsync failures and fsync stalls. */
@@ -18,6 +20,7 @@ final class ScriptedDisk extends ForwardingFileIo {
     private volatile long freeBytes = Long.MAX_VALUE;
     private volatile @Nullable Path failingSyncs;
     private volatile @Nullable CountDownLatch hanging;
+    private volatile Duration syncDelay = Duration.ZERO;
 
     ScriptedDisk() {
         super(new NioFileIo());
@@ -48,7 +51,13 @@ final class ScriptedDisk extends ForwardingFileIo {
         hanging = new CountDownLatch(1);
     }
 
+    /** Adds a delay to every fsync until {@link #release}. */
+    void delaySyncs(Duration delay) {
+        syncDelay = delay;
+    }
+
     void release() {
+        syncDelay = Duration.ZERO;
         CountDownLatch waiting = hanging;
         hanging = null;
         if (waiting != null) {
@@ -57,6 +66,10 @@ final class ScriptedDisk extends ForwardingFileIo {
     }
 
     private void sync(Path path) throws IOException {
+        long endNanos = System.nanoTime() + syncDelay.toNanos();
+        while (endNanos - System.nanoTime() > 0) {
+            LockSupport.parkNanos(endNanos - System.nanoTime());
+        }
         CountDownLatch waiting = hanging;
         if (waiting != null) {
             try {

@@ -58,6 +58,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -252,6 +253,34 @@ class SecureClusterTest {
             assertThrows(AuthenticationException.class, admin::listTopics);
             ca.issue("renewed", List.of(), LATER);
             await().atMost(WAIT).ignoreException(AuthenticationException.class).untilAsserted(admin::listTopics);
+        }
+    }
+
+    @Test
+    void anExpiringCertificateIsReportedUntilItIsReplaced() throws Exception {
+        Issued files = ca.issue("expiring", HOSTS, Instant.now().plus(Duration.ofDays(1)));
+        try (LocalBrokers single = new LocalBrokers(directory.resolve("expiring"), 1, 1)
+                        .option("ssl.certificate.location", files.certificate().toString())
+                        .option("ssl.key.location", files.key().toString())
+                        .option("ssl.reload.interval.ms", "50")
+                        .option("peer.ssl.ca.location", trusted.toString());
+                BalsaAdmin admin = new BalsaAdmin(tls("bootstrap.servers", "127.0.0.1:" + single.clientPort(1)))) {
+            single.option("http.listener", "127.0.0.1:" + single.frontEndPort(1))
+                    .start(1);
+            Callable<Boolean> warns = () -> admin.describeCluster().warnings().stream()
+                    .anyMatch(warning -> warning.kind().equals("CERTIFICATE_EXPIRING"));
+            await().atMost(WAIT).until(warns);
+            try (Socket socket = connect(single.frontEndPort(1))) {
+                String sample = get(socket, "/metrics", "")
+                        .lines()
+                        .filter(line -> line.startsWith("balsa_certificate_remaining_seconds "))
+                        .findAny()
+                        .orElseThrow();
+                assertEquals(86_400, Double.parseDouble(sample.substring(sample.indexOf(' '))), 300);
+            }
+
+            ca.issue("expiring", HOSTS, LATER);
+            await().atMost(WAIT).until(() -> !warns.call());
         }
     }
 

@@ -138,4 +138,9 @@ final class SimulatedPlatform implements BrokerPlatform {
     public long heapBytes() {
         return 1L << 30;
     }
+
+    @Override
+    public long directMemoryBytes() {
+        return 256L << 20;
+    }
 }

@@ -20,6 +20,7 @@ public record ClientMemory(ByteBudget produce, ByteBudget responses, ByteBudget 
 
     private static final int BUDGETS_PER_HEAP = 12;
     private static final int BUDGETS_PER_LARGE_HEAP = 16;
+    private static final int BUDGETS_PER_DIRECT_MEMORY = 4;
     private static final long MIN_REQUEST_LIMIT_BYTES = 16L << 20;
 
     /** One connection's usage of each budget. */
@@ -41,13 +42,13 @@ public record ClientMemory(ByteBudget produce, ByteBudget responses, ByteBudget 
     }
 
     /**
-     * Returns budgets of a twelfth of the heap, up to the default. Beyond 1 GiB, the budgets for requests continue with
-     * a sixteenth. Responses stay at the default, because they are held in direct memory.
+     * Returns budgets of a twelfth of the heap, up to the default. Beyond 1 GiB, they continue with a sixteenth.
+     * Responses are held in direct memory, so their budget grows only to a quarter of that.
      */
-    public static ClientMemory forHeap(long heapBytes) {
+    public static ClientMemory forMemory(long heapBytes, long directBytes) {
         long bytes = Math.clamp(heapBytes / BUDGETS_PER_HEAP, MIN_BYTES, DEFAULT_BYTES);
         long requestBytes = Math.max(bytes, heapBytes / BUDGETS_PER_LARGE_HEAP);
-        return of(requestBytes, bytes, requestBytes);
+        return of(requestBytes, Math.clamp(directBytes / BUDGETS_PER_DIRECT_MEMORY, bytes, requestBytes), requestBytes);
     }
 
     /** The heap that one decoded request may take: 16 to 32 MiB. */

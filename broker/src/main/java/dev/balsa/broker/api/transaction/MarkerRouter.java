@@ -78,7 +78,7 @@ public final class MarkerRouter implements MarkerSender {
         for (Delivery delivery : deliveries) {
             RaftGroupId participant = delivery.participant();
             LeaderAddress leader = leaders.leader(participant);
-            if (isDeleted(image, participant)) {
+            if (image.isDeleted(participant)) {
                 results.add(CompletableFuture.completedFuture(null));
             } else if (leader.leaderId() == brokerId) {
                 results.add(writeLocally(delivery));
@@ -96,11 +96,6 @@ public final class MarkerRouter implements MarkerSender {
             }
         });
         return results;
-    }
-
-    /** Group ids are allocated in order and never reused, so even stale metadata cannot mistake a new group. */
-    static boolean isDeleted(MetadataImage image, RaftGroupId group) {
-        return group.value() < image.nextGroupId() && image.partition(group) == null;
     }
 
     private void deliver(int leaderId, List<Remote> remotes) {

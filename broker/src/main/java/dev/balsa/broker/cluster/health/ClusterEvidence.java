@@ -13,6 +13,7 @@ import dev.balsa.raft.ReplicaId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -25,6 +26,7 @@ import java.util.stream.Stream;
  * @param controllers the intended voters of the metadata log
  * @param reports by broker id
  * @param failures by broker id, the reason for each missing report
+ * @param connected the brokers to which the collecting one has Raft connections, and that one itself
  * @param earlier the groups that were serving in an earlier round of the same check
  */
 record ClusterEvidence(
@@ -33,6 +35,7 @@ record ClusterEvidence(
         List<ReplicaId> controllers,
         SortedMap<Integer, BrokerReport> reports,
         Map<Integer, String> failures,
+        Set<Integer> connected,
         Map<RaftGroupId, PartitionEvidence> earlier) {
     private static final PartitionId METADATA = new PartitionId(MetadataGroup.TOPIC, 0);
 
@@ -61,7 +64,7 @@ record ClusterEvidence(
 
     /** While leaders are being balanced, every round meets some transfer, so each group needs only one good round. */
     private PartitionEvidence group(RaftGroupId id, List<ReplicaId> assigned) {
-        PartitionEvidence latest = new PartitionEvidence(id, assigned, reports);
+        PartitionEvidence latest = new PartitionEvidence(id, assigned, reports, connected);
         return latest.availability().isTransient() ? earlier.getOrDefault(id, latest) : latest;
     }
 
@@ -104,6 +107,15 @@ record ClusterEvidence(
                         "broker " + id + " runs, but did not complete its own part of this check ("
                                 + failures.getOrDefault(id, "no report")
                                 + "); it may be overloaded, so check its CPU and its log, and repeat the check");
+                continue;
+            }
+            if (report == null && connected.contains(id)) {
+                problems.add(
+                        Kind.BROKER_UNREACHABLE,
+                        id,
+                        "broker " + id + " is connected to broker " + selfId + ", but sent no report ("
+                                + failures.getOrDefault(id, "it joined during this check")
+                                + "); it may be overloaded or paused, so check its CPU, its log and the network");
                 continue;
             }
             if (report == null) {

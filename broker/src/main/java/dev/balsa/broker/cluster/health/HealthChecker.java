@@ -11,6 +11,7 @@ import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +20,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Runs health checks, on any broker and without the controller. Thread-safe; never blocks. A check repeats its round of
@@ -159,8 +161,11 @@ public final class HealthChecker {
                 }
             }
         });
+        Set<Integer> connected = requests.keySet().stream()
+                .filter(id -> id == inspector.brokerId() || peers.isConnected(id))
+                .collect(Collectors.toSet());
         return new ClusterEvidence(
-                inspector.brokerId(), metadata.image(), controllers.get(), reports, failures, earlier);
+                inspector.brokerId(), metadata.image(), controllers.get(), reports, failures, connected, earlier);
     }
 
     private static <T> CompletableFuture<T> failed(ErrorReason reason, String message) {

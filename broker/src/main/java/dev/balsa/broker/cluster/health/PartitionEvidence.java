@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Derives the {@link PartitionHealth} of one Raft group from the brokers' reports. */
@@ -27,15 +28,21 @@ final class PartitionEvidence {
     private final RaftGroupId group;
     private final List<ReplicaId> assigned;
     private final Map<Integer, BrokerReport> reports;
+    private final Set<Integer> connected;
     private final Map<ReplicaId, Progress> progress = new LinkedHashMap<>();
     private final BrokerReport.Replica newest;
     private final int leaderId;
 
-    /** @param reports by broker id; brokers that did not respond are absent */
-    PartitionEvidence(RaftGroupId group, List<ReplicaId> assigned, Map<Integer, BrokerReport> reports) {
+    /**
+     * @param reports by broker id; brokers that did not respond are absent
+     * @param connected the brokers that are known to run, whether or not they responded
+     */
+    PartitionEvidence(
+            RaftGroupId group, List<ReplicaId> assigned, Map<Integer, BrokerReport> reports, Set<Integer> connected) {
         this.group = group;
         this.assigned = assigned;
         this.reports = reports;
+        this.connected = connected;
         int newestId = reports.keySet().stream()
                 .filter(id -> hosted(id).haltReason() == null)
                 .max(Comparator.comparing(this::hosted, MOST_RECENT))
@@ -119,9 +126,10 @@ final class PartitionEvidence {
                 .max()
                 .orElse(0);
         return !reports.containsKey(replica.brokerId())
-                && reports.values().stream()
-                        .anyMatch(report -> report.metadataVersion() == newestVersion
-                                && !report.unreachablePeers().contains(replica.brokerId()));
+                && (connected.contains(replica.brokerId())
+                        || reports.values().stream()
+                                .anyMatch(report -> report.metadataVersion() == newestVersion
+                                        && !report.unreachablePeers().contains(replica.brokerId())));
     }
 
     PartitionHealth health(PartitionId id) {

@@ -129,7 +129,7 @@ final class ProblemList {
                         + " and the disks of brokers " + brokers(leaderless, State.NO_LEADER, State.MISSING);
             case MAJORITY_IMPAIRED ->
                 "a majority of the replicas exists; restart or reconnect brokers "
-                        + brokers(leaderless, State.HALTED, State.UNREACHABLE);
+                        + brokers(leaderless, State.HALTED, State.UNREACHABLE) + ", unless they are only overloaded";
             case MAJORITY_GONE ->
                 "a majority of the replicas is down or lost; start their brokers, or run `balsa cluster recover` if"
                         + " their data is lost";

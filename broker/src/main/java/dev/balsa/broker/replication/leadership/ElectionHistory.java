@@ -7,6 +7,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * Remembers the latest elections that a {@link LeadershipTable} has learned of. The first known leader of a group does
@@ -51,9 +52,9 @@ public final class ElectionHistory {
         }
     }
 
-    /** Forgets the leader of a deleted group. */
-    public synchronized void remove(RaftGroupId group) {
-        lastLeaders.remove(group);
+    /** Forgets the leaders of deleted groups. */
+    public synchronized void removeIf(Predicate<RaftGroupId> isDeleted) {
+        lastLeaders.keySet().removeIf(isDeleted);
     }
 
     public synchronized Snapshot snapshot() {

@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,9 +64,9 @@ public final class LeadershipTable {
         return version.get();
     }
 
-    /** Removes a deleted group. */
-    public void remove(RaftGroupId group) {
-        byGroup.remove(group);
+    /** Removes deleted groups. A late claim can add one again. */
+    public void removeIf(Predicate<RaftGroupId> isDeleted) {
+        byGroup.keySet().removeIf(isDeleted);
     }
 
     /** Groups led by this broker, with their terms. */

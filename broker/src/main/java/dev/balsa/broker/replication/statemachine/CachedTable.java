@@ -27,6 +27,7 @@ public final class CachedTable<V> {
 
     static final int PAGE_SIZE = 256;
     private static final long TOMBSTONE_BYTES = 256;
+    private static final int SLOTS_PER_TOMBSTONE = 8;
 
     /** The values of the last checkpoint. Thread-safe. */
     public interface Storage<V> {
@@ -181,7 +182,8 @@ public final class CachedTable<V> {
 
     /**
      * Selects the least recently written idle values that {@code saved} has, if the idle ones exceed the cache. The
-     * latest stays, or a single large value would be read again for every change.
+     * latest stays, or a single large value would be read again for every change. Otherwise selects the saved
+     * removals, once they are numerous enough to pay for the scan.
      */
     Eviction planEviction(CachedTable<V> saved, long cacheBytes) {
         List<String> names = new ArrayList<>();
@@ -196,8 +198,18 @@ public final class CachedTable<V> {
                 names.add(candidates.get(i).getKey());
                 excessBytes -= idleBytes(candidates.get(i).getValue());
             }
+        } else if (storage != null && tombstones() > slots.size() / SLOTS_PER_TOMBSTONE) {
+            slots.forEach((name, slot) -> {
+                if (slot.value() == null && slot.version() <= saved.version) {
+                    names.add(name);
+                }
+            });
         }
         return new Eviction(names, saved.version);
+    }
+
+    private long tombstones() {
+        return slots.size() - (sizes.count() - sizes.evicted());
     }
 
     /** This table must be the one that has planned the eviction, or a successor. */

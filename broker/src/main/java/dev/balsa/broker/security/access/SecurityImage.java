@@ -8,9 +8,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The users, ACLs and quotas of the metadata image. Immutable; unrelated metadata changes keep the same instance. */
 public final class SecurityImage {
-    /** The ACLs, users and quotas of a cluster, which every node holds in its heap. */
-    public static final int MAX_ENTRIES = 50_000;
-
     public static final SecurityImage EMPTY = new SecurityImage(new TreeMap<>());
 
     private final NavigableMap<String, SecurityEntry> entries;

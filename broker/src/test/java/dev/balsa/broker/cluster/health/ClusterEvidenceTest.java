@@ -14,9 +14,11 @@ import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -34,6 +36,7 @@ class ClusterEvidenceTest {
 
     private final ImageBuilder image = new ImageBuilder(MetadataImage.EMPTY).version(5);
     private final SortedMap<Integer, BrokerReport> reports = new TreeMap<>();
+    private final Set<Integer> connected = new HashSet<>();
 
     @BeforeEach
     void startHealthy() {
@@ -109,7 +112,7 @@ class ClusterEvidenceTest {
     }
 
     private ClusterEvidence evidence(Map<RaftGroupId, PartitionEvidence> earlier) {
-        return new ClusterEvidence(1, image.image(), VOTERS, new TreeMap<>(reports), Map.of(), earlier);
+        return new ClusterEvidence(1, image.image(), VOTERS, new TreeMap<>(reports), Map.of(), connected, earlier);
     }
 
     private void assertLeaderless(Availability expected) {
@@ -241,6 +244,19 @@ class ClusterEvidenceTest {
         report(1).unreachablePeers().add(2);
         assertLeaderless(Availability.MAJORITY_IMPAIRED);
         report(1).unreachablePeers().add(3);
+        assertLeaderless(Availability.MAJORITY_GONE);
+    }
+
+    @Test
+    void overloadedBrokersWhoseProbesTimeOutAreNeitherDeadNorLost() {
+        reports.clear();
+        connected.addAll(List.of(1, 2));
+        assertLeaderless(Availability.MAJORITY_IMPAIRED);
+        assertLinesMatch(
+                Stream.of(">> >>", "broker 1 runs.*", "broker 2 is connected.*", "broker 3 is dead.*", ">> >>"),
+                evidence(Map.of()).verdict().problems().stream().map(ClusterHealth.Problem::message));
+
+        connected.remove(2);
         assertLeaderless(Availability.MAJORITY_GONE);
     }
 

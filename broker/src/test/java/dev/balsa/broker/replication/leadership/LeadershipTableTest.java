@@ -62,7 +62,7 @@ class LeadershipTableTest {
         assertEquals(Map.of(new RaftGroupId(1), 5, new RaftGroupId(3), 7), table.ownClaims());
         table.observe(new RaftGroupId(1), 6, 3);
         assertEquals(Map.of(new RaftGroupId(3), 7), table.ownClaims());
-        table.remove(new RaftGroupId(3));
+        table.removeIf(new RaftGroupId(3)::equals);
         assertTrue(table.ownClaims().isEmpty());
         assertNull(table.leadership(new RaftGroupId(3)));
     }

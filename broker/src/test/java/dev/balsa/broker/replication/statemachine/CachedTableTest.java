@@ -1,6 +1,7 @@
 package dev.balsa.broker.replication.statemachine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -21,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -180,6 +182,19 @@ class CachedTableTest {
                 new Version(
                         new Numbers(memory).checkpoint(), versions.getFirst().expected()),
                 "restart");
+    }
+
+    @Test
+    void removalsLeaveTheHeapOnceTheyAreSavedAlthoughTheCacheHasRoom() throws IOException {
+        Numbers store = new Numbers(new MemoryStateStore());
+        CachedTable<Integer> saved = store.checkpoint().state().with("kept", 1).with("expired", 2);
+        store.save(new Checkpoint<>(1, saved));
+        CachedTable<Integer> table = saved.with("expired", null);
+        assertNull(store.eviction(table));
+
+        store.save(new Checkpoint<>(2, table));
+        table = Objects.requireNonNull(store.eviction(table)).apply(table);
+        assertEquals(new CachedTable.Sizes(1, 0, VALUE_BYTES, 0, VALUE_BYTES), table.sizes());
     }
 
     @Test

@@ -1,14 +1,11 @@
-package dev.balsa.broker.api.transaction;
+package dev.balsa.broker.metadata;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.metadata.ImageBuilder;
-import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
-import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
@@ -16,8 +13,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-class MarkerRouterTest {
-    /** Skipping its marker would leave the transaction open there for ever. */
+class MetadataImageTest {
+    /** Otherwise its markers would be skipped, which leaves transactions open there for ever. */
     @Test
     void partitionThatIsNewerThanTheMetadataIsNotTakenForDeleted() {
         UUID topic = new UUID(1, 1);
@@ -29,8 +26,8 @@ class MarkerRouterTest {
         MetadataImage deleted =
                 new ImageBuilder(created).apply(new TopicDeleted(topic)).image();
 
-        assertFalse(MarkerRouter.isDeleted(MetadataImage.EMPTY, group));
-        assertFalse(MarkerRouter.isDeleted(created, group));
-        assertTrue(MarkerRouter.isDeleted(deleted, group));
+        assertFalse(MetadataImage.EMPTY.isDeleted(group));
+        assertFalse(created.isDeleted(group));
+        assertTrue(deleted.isDeleted(group));
     }
 }
