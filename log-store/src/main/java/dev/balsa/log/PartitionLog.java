@@ -48,6 +48,12 @@ public interface PartitionLog extends GroupLog {
     void retainFrom(long index);
 
     /**
+     * Allows the deletion of the segments before a committed log start offset whose entry this replica has not received.
+     * The offset is not stored. It has no effect on a compacted log, where a gap would count as corruption.
+     */
+    void releaseBefore(long offset);
+
+    /**
      * Sets whether this replica serves reads (default true). Other replicas evict synced data from the page cache, so
      * that a record is cached once per cluster rather than once per replica.
      */

@@ -295,6 +295,11 @@ public final class PartitionReplica implements TransactionParticipant {
         group.execute(() -> reads.offsetForTimestamp(timestampMs, isolation, found, failed));
     }
 
+    /** As {@link PartitionLog#releaseBefore}. */
+    public void releaseBefore(long offset) {
+        log.releaseBefore(offset);
+    }
+
     public GroupListener listener() {
         return listener;
     }

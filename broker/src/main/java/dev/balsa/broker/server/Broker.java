@@ -3,6 +3,7 @@ package dev.balsa.broker.server;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.http.metrics.RequestMetrics;
@@ -192,6 +193,10 @@ public final class Broker implements AutoCloseable {
                         SAVE_TIME_INTERVAL_MS,
                         () -> context.threads().state().execute(membership::saveTime)),
                 schedule(PRODUCER_EXPIRY_INTERVAL_MS, PRODUCER_EXPIRY_INTERVAL_MS, machines.producerExpiry::poll),
+                schedule(
+                        LogStartPoller.INTERVAL.toMillis(),
+                        LogStartPoller.INTERVAL.toMillis(),
+                        control.logStarts::poll),
                 schedule(STATE_FLUSH_INTERVAL_MS, STATE_FLUSH_INTERVAL_MS, machines.producers::flush),
                 schedule(
                         REQUESTED_FLUSH_INTERVAL_MS,

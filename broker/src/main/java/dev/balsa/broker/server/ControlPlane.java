@@ -8,6 +8,7 @@ import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.health.BrokerInspector;
 import dev.balsa.broker.cluster.health.ConditionMonitor;
 import dev.balsa.broker.cluster.health.HealthChecker;
+import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
@@ -29,6 +30,7 @@ import dev.balsa.broker.peer.ReportClient;
 import dev.balsa.broker.peer.ReportService;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.log.StoreHealth;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.BindableService;
@@ -61,6 +63,7 @@ final class ControlPlane {
     final ConditionMonitor conditions;
     final BrokerSession session;
     final HealthChecker health;
+    final LogStartPoller logStarts;
     final MaintenanceClient maintenancePeers;
     final ClusterRecovery recovery;
     final List<BindableService> peerServices;
@@ -164,6 +167,12 @@ final class ControlPlane {
                 transport::isConnected,
                 healthChannels,
                 task -> threads.scheduleUnlessStopped(task, 0));
+        logStarts = new LogStartPoller(
+                () -> disk.health() == StoreHealth.READ_ONLY,
+                metadata,
+                machines.replicas,
+                reports,
+                replication.host::wakeListeners);
         var sources = new BrokerInspector.Sources(
                 storage.self(),
                 metadata,

@@ -60,6 +60,9 @@ public abstract class FakeLogMaintenance implements PartitionLog {
     }
 
     @Override
+    public void releaseBefore(long offset) {}
+
+    @Override
     public void retainFrom(long index) {
         retainedFromIndex = index;
     }

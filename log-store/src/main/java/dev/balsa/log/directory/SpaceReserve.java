@@ -36,7 +36,7 @@ public final class SpaceReserve {
 
     private @Nullable FileHandle growing;
     private long writtenBytes;
-    private boolean isAllocated;
+    private volatile boolean isAllocated;
     private boolean hasChecked;
     private boolean needsProbe;
     private long nextCheckNanos;
@@ -47,7 +47,7 @@ public final class SpaceReserve {
 
     /**
      * @param reserveBytes size of the file, and also the free-space threshold for read-only mode; 0 disables both
-     * @param pendingBytes accepted entries that have yet to be written to segments
+     * @param pendingBytes accepted entries that have yet to be written to segments; thread-safe
      */
     public SpaceReserve(FileIo io, Path directory, long reserveBytes, LongSupplier pendingBytes) {
         this.io = io;
@@ -83,6 +83,14 @@ public final class SpaceReserve {
         return usableBytes >= reserveBytes / 2;
     }
 
+    /**
+     * Whether a follower can store the uncommitted records that block a control entry. Leaves the state database enough
+     * to flush, which the deletion of segments waits for. Thread-safe.
+     */
+    public boolean hasSpaceForBlockingEntries() {
+        return usableBytes - pendingBytes.getAsLong() >= reserveBytes * 3 / 4 - (isAllocated ? reserveBytes : 0);
+    }
+
     /** Enters read-only mode and deletes the reserve, so that accepted writes can complete. */
     public void onDiskFull(long nowNanos) throws IOException {
         readOnly = true;
@@ -100,10 +108,11 @@ public final class SpaceReserve {
         }
         long wait = nextCheckNanos - nowNanos;
         if (hasChecked && wait > 0 && wait <= CHECK_INTERVAL_NANOS) {
-            if (!readOnly
-                    && usableBytes / NEAR_FACTOR < reserveBytes
-                    && nowNanos - measuredNanos >= NEAR_CHECK_INTERVAL_NANOS) {
-                readOnly = measure(nowNanos) < reserveBytes;
+            if (usableBytes / NEAR_FACTOR < reserveBytes && nowNanos - measuredNanos >= NEAR_CHECK_INTERVAL_NANOS) {
+                boolean isLow = measure(nowNanos) < reserveBytes;
+                if (isLow) {
+                    readOnly = true;
+                }
             }
             return wait;
         }

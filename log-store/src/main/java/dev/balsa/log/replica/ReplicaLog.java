@@ -78,6 +78,7 @@ public final class ReplicaLog implements PartitionLog {
     volatile CheckpointedLog checkpointed;
     volatile long retainedFromIndex = Long.MAX_VALUE;
     private volatile boolean servesReaders = true;
+    private volatile long releasedOffset;
     private volatile SpacePriority spacePriority = SpacePriority.NORMAL;
 
     /** -1 unless the partition has been compacted. */
@@ -313,6 +314,17 @@ public final class ReplicaLog implements PartitionLog {
     }
 
     @Override
+    public void releaseBefore(long offset) {
+        releasedOffset = offset;
+        host.onCommitAdvanced(this);
+    }
+
+    /** The offset below which segments are not needed, whatever the control entries say. */
+    long obsoleteOffset() {
+        return Math.max(compacted.endOffset(), requiredCompactedOffset < 0 ? releasedOffset : 0);
+    }
+
+    @Override
     public void setServesReaders(boolean enabled) {
         servesReaders = enabled;
     }
@@ -337,7 +349,7 @@ public final class ReplicaLog implements PartitionLog {
 
     @Override
     public long bytesPendingDeletion() {
-        return segments.bytesBefore(Math.max(startOffset(), compacted.endOffset()));
+        return segments.bytesBefore(Math.max(startOffset(), obsoleteOffset()));
     }
 
     @Override

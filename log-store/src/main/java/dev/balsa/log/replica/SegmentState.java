@@ -85,7 +85,7 @@ public final class SegmentState {
             return false;
         }
         CheckpointedLog bounds = log.checkpointed;
-        long startOffset = Math.max(bounds.logStartOffset(), log.compacted.endOffset());
+        long startOffset = Math.max(bounds.logStartOffset(), log.obsoleteOffset());
         return log.segments.retire(startOffset, log.retainedFromIndex, bounds.baseOffset());
     }
 
@@ -94,7 +94,7 @@ public final class SegmentState {
         SegmentedLog current = log.segments;
         return log.recovered == null
                 && current.awaitsCheckpointToRetire(
-                        Math.max(current.control().logStartOffset(), log.compacted.endOffset()), log.retainedFromIndex);
+                        Math.max(current.control().logStartOffset(), log.obsoleteOffset()), log.retainedFromIndex);
     }
 
     /** Bytes appended to the segments since their last fsync. */

@@ -340,13 +340,22 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
             DiskState.Capacity capacity = switch (health()) {
                 case OPEN -> DiskState.Capacity.AVAILABLE;
                 case CONGESTED -> DiskState.Capacity.CONGESTED;
-                case READ_ONLY -> hasReserveFor(priority) ? DiskState.Capacity.AVAILABLE : DiskState.Capacity.FULL;
+                case READ_ONLY -> capacityWhenFull(priority);
                 case FAILED -> DiskState.Capacity.FULL;
             };
             boolean isSlow = isBrokerSlow || syncs.isSlow();
             return capacity == DiskState.Capacity.AVAILABLE && !isSlow
                     ? DiskState.HEALTHY
                     : new DiskState(capacity, false, isSlow);
+        }
+
+        private DiskState.Capacity capacityWhenFull(SpacePriority priority) {
+            if (hasReserveFor(priority)) {
+                return DiskState.Capacity.AVAILABLE;
+            }
+            return hasReserveFor(SpacePriority.HIGH) && reserve.hasSpaceForBlockingEntries()
+                    ? DiskState.Capacity.RESERVE
+                    : DiskState.Capacity.FULL;
         }
 
         /** A quarter of a journal file is kept for checkpoints, and an eighth each for votes and for essential logs. */

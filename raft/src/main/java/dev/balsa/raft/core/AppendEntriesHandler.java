@@ -38,9 +38,7 @@ final class AppendEntriesHandler {
         }
 
         // Treat entries that the disk cannot accept as not sent. Any prefix of a request is a valid request.
-        if (!state.disk().acceptsData()) {
-            entries = DiskAdmission.withoutData(entries, position, out);
-        }
+        entries = DiskAdmission.admitted(state.disk(), entries, position, out);
 
         boolean hasNewEntries = position < entries.size();
         if (hasNewEntries) {

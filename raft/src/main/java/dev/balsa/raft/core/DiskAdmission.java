@@ -10,13 +10,42 @@ import org.jspecify.annotations.Nullable;
 /**
  * Admission control for data entries on full or congested disks. Dropping an entry is safe because it is equivalent to
  * message loss. Control entries are always admitted, since elections and log start changes are needed to free disk
- * space.
+ * space. A control entry cannot commit before the data entries that precede it, so a full disk stores those on its
+ * reserve.
  */
 final class DiskAdmission {
     private DiskAdmission() {}
 
+    /** Returns the prefix of a request that a disk accepts. The entries before position {@code from} are stored already. */
+    static List<Entry> admitted(DiskState disk, List<Entry> entries, int from, Effects out) {
+        return switch (disk.capacity()) {
+            case AVAILABLE -> entries;
+            case RESERVE -> withoutTrailingData(entries, from);
+            case CONGESTED, FULL -> withoutData(entries, from, out);
+        };
+    }
+
+    /** Returns the next entries to send to a peer, which must be in memory. */
+    static List<Entry> nextFor(PeerProgress peer, GroupState state, Effects out) {
+        // A peer behind the commit index keeps its reserve: the others have formed a majority without it.
+        if (peer.disk().capacity() == DiskState.Capacity.RESERVE && peer.matchIndex() >= state.commitIndex()) {
+            // In one request, so that the peer sees the control entry and uses its reserve for nothing else.
+            return withoutTrailingData(state.log.slice(peer.nextIndex(), state.settings.maxUncommittedBytes()), 0);
+        }
+        List<Entry> entries = state.log.slice(peer.nextIndex(), state.settings.maxAppendBytes());
+        return peer.disk().acceptsData() ? entries : withoutData(entries, 0, out);
+    }
+
+    private static List<Entry> withoutTrailingData(List<Entry> entries, int from) {
+        int end = entries.size();
+        while (end > from && entries.get(end - 1).kind() == EntryKind.DATA) {
+            end--;
+        }
+        return entries.subList(0, end);
+    }
+
     /** Returns the prefix that ends before the first data entry at or after position {@code from}. */
-    static List<Entry> withoutData(List<Entry> entries, int from, Effects out) {
+    private static List<Entry> withoutData(List<Entry> entries, int from, Effects out) {
         for (int i = from; i < entries.size(); i++) {
             if (entries.get(i).kind() == EntryKind.DATA) {
                 out.mark("data-entries-dropped");
@@ -50,7 +79,7 @@ final class DiskAdmission {
         for (int i = 0; i < configuration.voters().size(); i++) {
             PeerProgress peer = peers.find(configuration.voters().get(i));
             DiskState disk = peer == null ? state.disk() : peer.disk();
-            full += disk.capacity() == DiskState.Capacity.FULL ? 1 : 0;
+            full += disk.isFull() ? 1 : 0;
         }
         return 2 * full >= configuration.voters().size() && full > 0;
     }

@@ -14,7 +14,8 @@ import dev.balsa.raft.liveness.LivenessTimeouts;
  *     one
  * @param maxAppendBytes encoded size of the entries in one AppendEntries request; one entry is always allowed
  * @param maxInFlightBytes unacknowledged bytes per peer
- * @param maxUncommittedBytes uncommitted bytes above which the leader rejects proposals
+ * @param maxUncommittedBytes uncommitted bytes above which the leader rejects proposals; also the size of a request
+ *     that a full disk stores on its reserve
  * @param cacheBytes maximum size of stored entries cached for slightly lagging peers
  */
 public record RaftSettings(

@@ -63,7 +63,7 @@ final class Replicator {
                 read(peer, out);
                 return;
             }
-            List<Entry> entries = admitted(peer, log.slice(peer.nextIndex(), state.settings.maxAppendBytes()), out);
+            List<Entry> entries = DiskAdmission.nextFor(peer, state, out);
             if (entries.isEmpty()) {
                 return;
             }
@@ -83,10 +83,6 @@ final class Replicator {
             peer.becomeProbe(peer.resumeIndex(), state.nextSession());
             probe(peer, false, out);
         }
-    }
-
-    private static List<Entry> admitted(PeerProgress peer, List<Entry> entries, Effects out) {
-        return peer.disk().acceptsData() ? entries : DiskAdmission.withoutData(entries, 0, out);
     }
 
     /** Treats in-flight requests as lost and pauses replication until the peer responds to a heartbeat. */
@@ -226,7 +222,7 @@ final class Replicator {
         long prevIndex = peer.nextIndex() - 1;
         List<Entry> entries = List.of();
         if (withEntries && prevIndex < log.lastIndex() && peer.nextIndex() >= log.firstIndexInMemory()) {
-            entries = admitted(peer, log.slice(peer.nextIndex(), state.settings.maxAppendBytes()), out);
+            entries = DiskAdmission.nextFor(peer, state, out);
         }
         out.send(peer.id, appendRequest(peer, prevIndex, entries));
         trackInFlight(peer, entries);

@@ -14,6 +14,8 @@ public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow) {
         AVAILABLE,
         /** Transient backpressure: too many writes are in flight. */
         CONGESTED,
+        /** The disk is full, but has a reserve for the data entries that block a control entry. */
+        RESERVE,
         /** The disk is full, possibly for a long time. */
         FULL
     }
@@ -28,13 +30,17 @@ public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow) {
         return capacity == Capacity.AVAILABLE;
     }
 
+    public boolean isFull() {
+        return capacity == Capacity.RESERVE || capacity == Capacity.FULL;
+    }
+
     public DiskState withoutCongestion() {
         return capacity == Capacity.CONGESTED ? new DiskState(Capacity.AVAILABLE, isCorrupt, isSlow) : this;
     }
 
     /** Whether another replica should lead if one can. */
     public boolean shouldNotLead() {
-        return capacity == Capacity.FULL || isCorrupt || isSlow;
+        return isFull() || isCorrupt || isSlow;
     }
 
     /** The wire encoding; 0 is {@link #HEALTHY}. */
@@ -43,11 +49,12 @@ public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow) {
             case AVAILABLE -> 0;
             case CONGESTED -> 1;
             case FULL -> 2;
+            case RESERVE -> 3;
         };
         return bits | (isCorrupt ? CORRUPT_BIT : 0) | (isSlow ? SLOW_BIT : 0);
     }
 
-    /** Decodes {@link #code}. An unknown capacity value from a newer version is treated as full. */
+    /** Decodes {@link #code}. A version without {@link Capacity#RESERVE} decodes it as full. */
     public static DiskState ofCode(int code) {
         if (code == 0) {
             return HEALTHY;
@@ -55,6 +62,7 @@ public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow) {
         Capacity capacity = switch (code & CAPACITY_BITS) {
             case 0 -> Capacity.AVAILABLE;
             case 1 -> Capacity.CONGESTED;
+            case 3 -> Capacity.RESERVE;
             default -> Capacity.FULL;
         };
         return new DiskState(capacity, (code & CORRUPT_BIT) != 0, (code & SLOW_BIT) != 0);

@@ -40,7 +40,7 @@ final class DiskStateMonitor {
                 // Peers may have the same disk problem. Wait for their next heartbeat responses.
                 nextTransferTick = Math.max(nextTransferTick, group.status().tick() + INITIAL_DELAY_TICKS);
             }
-            if (current.isSlow() != disk.isSlow() || isFull(current) != isFull(disk)) {
+            if (current.isSlow() != disk.isSlow() || current.isFull() != disk.isFull()) {
                 group.onSharedDiskChanged();
             }
             disk = current;
@@ -53,10 +53,6 @@ final class DiskStateMonitor {
             isTransferring = true;
             group.transfer(null, new RetryScheduler());
         }
-    }
-
-    private static boolean isFull(DiskState state) {
-        return state.capacity() == DiskState.Capacity.FULL;
     }
 
     /** The core assumes an earlier term for entries that were unreadable at startup, and as leader would send it. */

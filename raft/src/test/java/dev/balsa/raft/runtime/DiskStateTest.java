@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DiskStateTest {
     private static final RaftGroupId GROUP = new RaftGroupId(1);
     private static final DiskState FULL = new DiskState(DiskState.Capacity.FULL, false, false);
+    private static final DiskState RESERVE = new DiskState(DiskState.Capacity.RESERVE, false, false);
     private static final DiskState CONGESTED = new DiskState(DiskState.Capacity.CONGESTED, false, false);
     private static final DiskState CORRUPT = new DiskState(DiskState.Capacity.AVAILABLE, true, false);
 
@@ -108,6 +109,33 @@ class DiskStateTest {
         setDiskState(full, DiskState.HEALTHY);
         cluster.runUntil(
                 "follower catches up", 1_000, () -> full.listener(GROUP).texts().size() == 2);
+    }
+
+    @Test
+    void controlEntryCommitsBehindDataThatTheFullFollowersHaveDropped() {
+        setDiskState(follower(0), RESERVE);
+        cluster.run(200);
+        commit(1, "committed");
+        // The leader accepts more than one request can hold before it learns of the second full disk.
+        setDiskState(follower(1), RESERVE);
+        cluster.lost = frame -> frame.from() == follower(1).id;
+        cluster.run(200);
+        cluster.propose(leader, GROUP, 2, "a".repeat(700_000), "b".repeat(700_000));
+        cluster.run(100);
+        cluster.lost = frame -> false;
+        cluster.run(2_000);
+        RaftGroup group = leader.listener(GROUP).group;
+        assertEquals(2, group.status().lastIndex() - group.status().commitIndex(), "data alone takes no reserve");
+
+        cluster.propose(leader, GROUP, 3, TestEntries.ROLL);
+        cluster.runUntil(
+                "commit",
+                1_000,
+                () -> group.status().commitIndex() == group.status().lastIndex());
+        cluster.propose(leader, GROUP, 4, "more");
+        cluster.run(1_000);
+        assertEquals(RejectReason.DISK_FULL, leader.listener(GROUP).rejected.get(4L));
+        assertEquals(0, dataSentTo(follower(0)), "a follower that the majority does not need keeps its reserve");
     }
 
     @Test

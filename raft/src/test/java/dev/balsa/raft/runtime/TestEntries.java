@@ -11,7 +11,15 @@ import java.nio.charset.StandardCharsets;
 
 /** Entries whose frame is the proposed text and nothing else. */
 final class TestEntries implements EntryFactory {
+    /** The text that proposes a control entry. */
+    static final String ROLL = "(roll)";
+
     record Text(String text) implements Proposal {
+        @Override
+        public boolean isData() {
+            return !text.equals(ROLL);
+        }
+
         @Override
         public int sizeBytes() {
             return text.length();
@@ -28,7 +36,12 @@ final class TestEntries implements EntryFactory {
         if (text.isEmpty()) {
             throw new IllegalArgumentException("an empty text cannot be an entry");
         }
-        return new Entry(index, term, EntryKind.DATA, text.getBytes(StandardCharsets.UTF_8), null);
+        return new Entry(
+                index,
+                term,
+                proposal.isData() ? EntryKind.DATA : EntryKind.ROLL,
+                text.getBytes(StandardCharsets.UTF_8),
+                null);
     }
 
     @Override

@@ -19,6 +19,7 @@ public final class FaultPlanner {
 
     private static final List<DiskState> DEGRADED_STATES = List.of(
             new DiskState(DiskState.Capacity.FULL, false, false),
+            new DiskState(DiskState.Capacity.RESERVE, false, false),
             new DiskState(DiskState.Capacity.CONGESTED, false, false),
             new DiskState(DiskState.Capacity.AVAILABLE, true, false),
             new DiskState(DiskState.Capacity.AVAILABLE, false, true),

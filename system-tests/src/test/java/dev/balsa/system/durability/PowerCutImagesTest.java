@@ -40,6 +40,9 @@ class PowerCutImagesTest {
     private static final String TOPIC = "logs";
     private static final int PARTITIONS = 6;
     private static final long VOLUME_BYTES = 192L << 20;
+    /** The default rate would fill the volume in 20 s, which copying the images can take on a busy machine. */
+    private static final int RECORDS_PER_SECOND = 5_000;
+
     private static final Path HOME = Path.of("target/clusters/images").toAbsolutePath();
 
     private final SplittableRandom random = new SplittableRandom(SEED);
@@ -104,7 +107,7 @@ class PowerCutImagesTest {
             Path directory = mountPoint.resolve("broker");
             try (SingleBroker broker = SingleBroker.start(directory, pausable)) {
                 broker.createTopic(TOPIC, PARTITIONS);
-                try (KeyedLoad load = new KeyedLoad(broker.bootstrap(), TOPIC, PARTITIONS, 24)) {
+                try (KeyedLoad load = new KeyedLoad(broker.bootstrap(), TOPIC, PARTITIONS, 24, RECORDS_PER_SECOND)) {
                     load.start();
                     for (int i = 0; i < count; i++) {
                         long target = load.acknowledgedCount() + 1 + random.nextInt(3_000);

@@ -7,6 +7,7 @@ import dev.balsa.broker.cluster.health.PartitionHealth.State;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.replication.time.MajorityClock;
+import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.StoreHealth;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
 /** Turns findings into messages for operators. Partitions are grouped, so the list does not grow with their number. */
 final class ProblemList {
     private static final int MAX_NAMED_PARTITIONS = 8;
+    private static final long RESERVE_MIB = LogStoreSettings.DEFAULT.reserveBytes() >> 20;
 
     private record Finding(PartitionId partition, PartitionHealth.Replica replica) {}
 
@@ -62,7 +64,11 @@ final class ProblemList {
         BrokerReport.Disk disk = report.disk();
         String subject = "the disk of broker " + id;
         if (disk.state().equals(StoreHealth.READ_ONLY.name())) {
-            add(Kind.DISK_FULL, id, subject + " is full and rejects records; " + Limit.DISK.remedy());
+            add(
+                    Kind.DISK_FULL,
+                    id,
+                    subject + " is full and rejects records; " + Limit.DISK.remedy() + ", until " + RESERVE_MIB * 3 / 2
+                            + " MiB are free. Below " + RESERVE_MIB / 4 + " MiB, groups and transactions stop too");
         }
         if (disk.state().equals(StoreHealth.FAILED.name())) {
             add(
@@ -162,7 +168,12 @@ final class ProblemList {
                 byState.values().forEach(findings -> add(Kind.UNDER_REPLICATED, id, describe(id, findings))));
     }
 
-    private static String describe(int brokerId, List<Finding> findings) {
+    private boolean isDiskFull(int brokerId) {
+        return problems.stream()
+                .anyMatch(problem -> problem.kind() == Kind.DISK_FULL && problem.brokerId() == brokerId);
+    }
+
+    private String describe(int brokerId, List<Finding> findings) {
         PartitionHealth.Replica worst = findings.stream()
                 .map(Finding::replica)
                 .max(Comparator.comparingLong(PartitionHealth.Replica::lagEntries))
@@ -171,7 +182,11 @@ final class ProblemList {
                 + names(findings.stream().map(Finding::partition).toList());
         String lag = worst.lagEntries() > 0 ? " (up to " + worst.lagEntries() + " entries behind)" : "";
         return switch (worst.state()) {
-            case LAGGING -> "lagging" + replicas + lag + "; wait for them to catch up";
+            case LAGGING ->
+                "lagging" + replicas + lag
+                        + (isDiskFull(brokerId)
+                                ? "; they catch up once its disk has space"
+                                : "; wait for them to catch up");
             case LEARNER -> "new" + replicas + lag + "; wait for them to catch up and become voters";
             case UNREACHABLE -> "unreachable" + replicas + lag;
             case HALTED ->

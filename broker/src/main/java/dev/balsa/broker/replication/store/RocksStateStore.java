@@ -107,10 +107,12 @@ public final class RocksStateStore implements StateStore {
                 return openVerified(files, directory);
             }
         } catch (RocksDBException e) {
+            Status status = e.getStatus();
+            String remedy = status != null && status.getSubCode() == Status.SubCode.NoSpace
+                    ? "Other files have taken this broker's reserve; free 32 MiB on that file system, outside the data directory"
+                    : "Check the disk and the permissions, or move that directory away to have it rebuilt";
             throw new IOException(
-                    "the state database in " + directory + " cannot be opened: " + e.getMessage()
-                            + ". Check the disk and the permissions, or move that directory away to have it rebuilt",
-                    e);
+                    "the state database in " + directory + " cannot be opened: " + e.getMessage() + ". " + remedy, e);
         }
     }
 
