@@ -98,6 +98,21 @@ class LogStartTest {
     }
 
     @Test
+    void releaseDeletesWithoutAnEntryButNeverLaterRecords() throws IOException {
+        records(30, 3_000);
+        log.releaseBefore(1_000);
+        fixture.runUntilIdle();
+        assertEquals(25, log.startOffset());
+
+        // After a forced recovery, new records get offsets that the lost replicas had deleted.
+        records(30, 3_000);
+        assertEquals(30, log.startOffset());
+        fixture.kill();
+        assertEquals(30, fixture.log(1).startOffset());
+        assertEquals(List.of(), fixture.store().recoveryReport().segmentCorruption());
+    }
+
+    @Test
     void retainedSegmentsSurviveUntilReleased() {
         records(30, 3_000);
         log.retainFrom(8);

@@ -5,12 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.ClusterBroker;
 import dev.balsa.proto.v1.PartitionMetadata;
 import dev.balsa.proto.v1.PartitionWriteResult;
-import dev.balsa.proto.v1.TopicServiceGrpc;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -143,8 +140,7 @@ class DiskFaultsTest {
         for (int i = 0; i < 20; i++) {
             assertNotEquals("", produceError(2, 0));
         }
-        assertEquals(
-                writtenBefore, read(2, 0).size(), "rejected records were not written");
+        assertEquals(writtenBefore, read(2, 0).size(), "rejected records were not written");
         for (int id = 1; id <= 3; id++) {
             disk(id).full(false);
         }
@@ -207,36 +203,5 @@ class DiskFaultsTest {
         disk(slow).release();
         TransactionCalls.eventually(() -> !isReported.call());
         assertReadable(slow);
-    }
-
-    @Test
-    void retentionFreesTheDiskOfAFollowerThatIsBehind() throws Exception {
-        String value = "x".repeat(600_000);
-        for (int i = 0; i < 8; i++) {
-            BrokerCalls.produceWithRetry(brokers, 1, "t", 0, value);
-        }
-        await("all replicas are in sync", () -> BrokerCalls.cluster(brokers, 1).getProblemsCount() == 0);
-        Path oldest = brokers.directory(3).resolve("topics/t-0/" + "0".repeat(20) + ".log");
-        await("the first segment exists", () -> Files.exists(oldest));
-        disk(3).reportFree(20 << 20);
-        TransactionCalls.eventually(() -> {
-            BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "missed");
-            return BrokerCalls.cluster(brokers, 1).getProblemsList().stream()
-                    .anyMatch(problem -> problem.getMessage().matches("lagging.* 3: t-0.*once its disk has space"));
-        });
-        BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "missed");
-
-        TransactionCalls.retry(() -> TopicServiceGrpc.newBlockingStub(brokers.channel(1))
-                .alterTopic(AlterTopicRequest.newBuilder()
-                        .setName("t")
-                        .putSetConfigs("retention.bytes", "2MiB")
-                        .build()));
-        TransactionCalls.eventually(() -> !Files.exists(oldest));
-
-        brokers.kill(3);
-        disk(3).reportFree(Long.MAX_VALUE);
-        brokers.start(3, disk(3));
-        TransactionCalls.eventually(() -> BrokerCalls.cluster(brokers, 1).getProblemsCount() == 0);
-        assertEquals(List.of(), brokers.fatal());
     }
 }

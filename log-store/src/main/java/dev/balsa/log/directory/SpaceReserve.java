@@ -87,8 +87,9 @@ public final class SpaceReserve {
      * Whether a follower can store the uncommitted records that block a control entry. Leaves the state database enough
      * to flush, which the deletion of segments waits for. Thread-safe.
      */
-    public boolean hasSpaceForBlockingEntries() {
-        return usableBytes - pendingBytes.getAsLong() >= reserveBytes * 3 / 4 - (isAllocated ? reserveBytes : 0);
+    public boolean hasSpaceForBlockingEntries(long queuedBytes) {
+        return usableBytes - queuedBytes - pendingBytes.getAsLong()
+                >= reserveBytes * 3 / 4 - (isAllocated ? reserveBytes : 0);
     }
 
     /** Enters read-only mode and deletes the reserve, so that accepted writes can complete. */

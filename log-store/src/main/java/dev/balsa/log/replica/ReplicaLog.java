@@ -78,7 +78,7 @@ public final class ReplicaLog implements PartitionLog {
     volatile CheckpointedLog checkpointed;
     volatile long retainedFromIndex = Long.MAX_VALUE;
     private volatile boolean servesReaders = true;
-    private volatile long releasedOffset;
+    volatile long releasedOffset;
     private volatile SpacePriority spacePriority = SpacePriority.NORMAL;
 
     /** -1 unless the partition has been compacted. */
@@ -315,7 +315,8 @@ public final class ReplicaLog implements PartitionLog {
 
     @Override
     public void releaseBefore(long offset) {
-        releasedOffset = offset;
+        // After a forced recovery, the offsets beyond this log are assigned to new records.
+        releasedOffset = Math.min(offset, storedOffset);
         host.onCommitAdvanced(this);
     }
 

@@ -66,6 +66,7 @@ public final class SegmentState {
 
     /** Switches to new segments that start after the snapshot. */
     void onSegmentsReset(LogPrefix snapshot, SegmentedLog newSegments) {
+        log.releasedOffset = 0;
         log.segments = newSegments;
         log.storedOffset = snapshot.startOffset();
         log.storedIndex = snapshot.previous().index();

@@ -38,6 +38,7 @@ import dev.balsa.log.write.StoreWriter;
 import dev.balsa.log.write.SyncGauge;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.runtime.GroupDescriptor;
@@ -67,6 +68,8 @@ import org.jspecify.annotations.Nullable;
  * #stepBackground}, so that tests control the schedule.
  */
 public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCloseable {
+    private static final int MAX_BLOCKING_BYTES = RaftSettings.DEFAULT.maxUncommittedBytes();
+
     /** A manually stepped store is considered stuck after this many steps without progress. */
     private static final int MAX_IDLE_STEPS = 1000;
 
@@ -353,7 +356,12 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
             if (hasReserveFor(priority)) {
                 return DiskState.Capacity.AVAILABLE;
             }
-            return hasReserveFor(SpacePriority.HIGH) && reserve.hasSpaceForBlockingEntries()
+            // A write that waits for a new journal file would block the commands that free space.
+            boolean fitsJournal =
+                    !commit.isCongested() && (!journal.lacksSpare() || journal.freeDataBytes() >= MAX_BLOCKING_BYTES);
+            return fitsJournal
+                            && hasReserveFor(SpacePriority.HIGH)
+                            && reserve.hasSpaceForBlockingEntries(commit.queuedBytes())
                     ? DiskState.Capacity.RESERVE
                     : DiskState.Capacity.FULL;
         }

@@ -31,6 +31,13 @@ final class DiskStateMonitor {
         return disk.capacity() != DiskState.Capacity.CONGESTED && !(disk.shouldNotLead() && group.isLeader());
     }
 
+    /** Call it before a message. All groups share the reserve, so it can run out between two polls. */
+    void pollIfOnReserve() {
+        if (disk.capacity() == DiskState.Capacity.RESERVE) {
+            poll();
+        }
+    }
+
     void poll() {
         DiskState current = group.log().diskState();
         // The core needs the repaired terms before a healthy disk makes it eligible to lead.

@@ -398,7 +398,7 @@ final class GroupLoop {
             droppedMessages.incrementAndGet();
             return;
         }
-        group.step(new Input.Received(message.from(), message.message()));
+        group.receive(message);
     }
 
     private void stepPeerEvent(int brokerId, Function<ReplicaId, Input> event) {

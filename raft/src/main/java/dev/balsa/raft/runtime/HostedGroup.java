@@ -335,6 +335,13 @@ final class HostedGroup implements RaftGroup {
         }
     }
 
+    void receive(GroupMessage message) {
+        if (isRunning() && message.message() instanceof RaftMessage.AppendEntries) {
+            diskMonitor.pollIfOnReserve();
+        }
+        step(new Input.Received(message.from(), message.message()));
+    }
+
     /** Most ticks have no effects, so the group is marked dirty only if needed. */
     void tick() {
         if (!ticks.isCoreDue() || !tryStep(TICK)) {

@@ -105,10 +105,23 @@ public final class LogRetention {
      * would otherwise share one segment of the default size, which retention can only delete as a whole.
      */
     public void onBecomeLeader() {
+        recordLogStart();
         RetentionPolicy current = log.storedOffset() == 0 ? policy.get().orElse(null) : null;
         if (current != null && current.segmentBytes() != log.segmentBytes()) {
             control.append(EntryKind.ROLL, ControlPayload.roll(current.segmentBytes()));
             awaitLastEntry();
+        }
+    }
+
+    /**
+     * The survivor of a forced recovery may lack old segments without having received their LOG_START entry, and
+     * compaction would take that gap for corruption. Only a sole voter's files speak for a majority.
+     */
+    private void recordLogStart() {
+        if (group.status().configuration().voters().size() == 1
+                && log.startOffset() > log.deletedOffset()
+                && log.compacted().endOffset() == 0) {
+            control.append(EntryKind.LOG_START, ControlPayload.logStart(log.startOffset()));
         }
     }
 
