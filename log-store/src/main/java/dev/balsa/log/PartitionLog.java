@@ -48,7 +48,7 @@ public interface PartitionLog extends GroupLog {
     void retainFrom(long index);
 
     /**
-     * Allows the deletion of the segments before a committed log start offset whose entry this replica has not received.
+     * Allows the deletion of the segments before a committed log start offset whose entry this replica lacks.
      * The offset is not stored. It has no effect on a compacted log, where a gap would count as corruption.
      */
     void releaseBefore(long offset);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class DiskAdmission {
     private DiskAdmission() {}
 
-    /** Returns the prefix of a request that a disk accepts. The entries before position {@code from} are stored already. */
+    /** Returns the prefix of a request that a disk accepts. It has the entries before position {@code from}. */
     static List<Entry> admitted(DiskState disk, List<Entry> entries, int from, Effects out) {
         return switch (disk.capacity()) {
             case AVAILABLE -> entries;
