@@ -18,6 +18,7 @@ import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.run.ChaosRun;
 import dev.balsa.chaos.run.RunOptions;
 import dev.balsa.chaos.workload.LoadKind;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -73,8 +74,23 @@ class ChaosRunTest {
         CheckResult checkResult = run("lying", plan, "", new HistoryHeader.MinimumActivity(100, 2));
         // Readers saw every record before it was lost.
         assertTrue(
-                checkResult.found().stream().anyMatch(found -> found.anomaly() == Anomaly.UNREAD),
+                checkResult.found().stream().anyMatch(found -> found.anomaly() == Anomaly.UNREAD)
+                        || hasQuarantinedLostWrites(HOME.resolve("lying")),
                 () -> checkResult.outcome() + " " + checkResult.voidReasons() + " " + checkResult.found());
+    }
+
+    /**
+     * If the kernel happens to write back one broker's lineage file, that broker witnesses what the others have lost.
+     * They quarantine their data, and no majority is left to serve the read that would show the loss.
+     */
+    private static boolean hasQuarantinedLostWrites(Path cluster) throws IOException {
+        for (int id = 1; id <= 3; id++) {
+            String log = Files.readString(cluster.resolve("broker-" + id + "/server.log"));
+            if (log.contains("or lost synced writes")) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Flips enough bits to hit the synced part of the journal, after the slowest workload has made progress. */
