@@ -26,6 +26,7 @@
     <module>cli</module>
     <module>arch-tests</module>
     <module>chaos-tests</module>
+    <module>test-kit/junit</module>
     <module>bench</module>
     <module>deploy</module>
     <module>system-tests</module>

@@ -85,6 +85,18 @@ require_conda() {
   PATH=$directory/bin:$PATH
 }
 
+require_postgresql() {
+  ! compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || return 0
+  # These also bring the libraries of the server.
+  require_debian psql:postgresql-client xmllint:libxml2-utils /usr/share/zoneinfo/UTC:tzdata
+  local version
+  version=$(psql --version | sed -E 's/[^0-9]*([0-9]+).*/\1/')
+  require_unpacked "postgresql-$version" initdb
+  PATH=$tools/postgresql-$version/usr/lib/postgresql/$version/bin:$PATH
+  # Root starts the server as another user.
+  chmod a+x "$tools"
+}
+
 require_node() {
   require_debian node:nodejs npm:npm
 }

@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>balsa-console</artifactId>
-  <name>Balsa console: web pages and their JSON</name>
+  <name>Balsa console: web pages</name>
 
   <dependencies>
     <dependency>
@@ -21,10 +21,6 @@
     <dependency>
       <groupId>org.eclipse.jetty</groupId>
       <artifactId>jetty-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
     </dependency>
     <dependency>
       <groupId>org.webjars.npm</groupId>

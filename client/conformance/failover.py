@@ -1,4 +1,4 @@
-"""A group with one member per language reads a topic written with every codec while its leaders are killed."""
+"""Tests that kill brokers, with clients of all languages at once."""
 
 import contextlib
 import itertools
@@ -30,6 +30,8 @@ def keys_of(source):
 
 
 class Failover:
+    """A group with one member per language reads a topic written with every codec while its leaders are killed."""
+
     def __init__(self, cluster, admin):
         self.cluster = cluster
         self.admin = admin
@@ -198,3 +200,51 @@ class Failover:
 def test_mixed_group_survives_leader_kills(cluster, writers, readers):
     with Admin(**cluster.python_options()) as admin:
         Failover(cluster, admin).run(writers, readers)
+
+
+class RackReader:
+    """Reads a topic of its own from the rack "near"."""
+
+    def __init__(self, cluster, admin, driver):
+        self.cluster = cluster
+        self.topic = f"rack-{driver.language}"
+        self.turns = itertools.count()
+        admin.create_topic(self.topic, PARTITIONS, 3)
+        options = cluster.connection
+        self.producer = driver.create("producer", **options)
+        self.consumer = driver.create("consumer", **options, auto_offset_reset="earliest", client_rack="near")
+        self.consumer.assign(partitions=[[self.topic, partition] for partition in range(PARTITIONS)])
+
+    def round_trip(self):
+        turn = next(self.turns)
+        values = [f"{turn}/{partition}" for partition in range(PARTITIONS)]
+        self.producer.write([record(self.topic, value, partition=number) for number, value in enumerate(values)])
+        equal(sorted(self.consumer.read(PARTITIONS)), values)
+
+    def avoids(self, brokers):
+        """Whether these brokers serve no record of a round trip."""
+
+        def served():
+            series = f'balsa_fetch_records_total{{topic="{self.topic}"}}'
+            return sum(self.cluster.metric(broker, series) for broker in brokers)
+
+        before = served()
+        self.round_trip()
+        return served() == before
+
+
+def test_consumers_read_from_their_rack_until_it_fails(cluster, _, drivers):
+    if not cluster.killed:
+        cluster.kill(3)
+    near = min(cluster.killed)
+    others = {1, 2, 3} - {near}
+    cluster.configure(near, "broker.rack=near")
+    cluster.restart_killed()
+    with Admin(**cluster.python_options()) as admin:
+        readers = [RackReader(cluster, admin, driver) for driver in drivers]
+    for reader in readers:
+        until(lambda: reader.avoids(others), f"only broker {near} serves {reader.topic}")
+    cluster.kill(near)
+    for reader in readers:
+        assert not reader.avoids(others), f"the metrics miss the reads of {reader.topic}"
+        equal(reader.consumer.step(), [])

@@ -2,12 +2,14 @@
 
 import base64
 import contextlib
+import http.client
 import itertools
 import json
 import os
 import queue
 import signal
 import socket
+import ssl
 import subprocess
 import threading
 import time
@@ -16,7 +18,7 @@ from pathlib import Path
 from balsa import Security
 from identities import Identities
 
-LANGUAGES = ["java", "python", "typescript"]
+LANGUAGES = ["java", "python", "asyncio", "typescript"]
 HERE = Path(__file__).resolve().parent
 # Only failing tests wait this long.
 PATIENCE = 90
@@ -47,6 +49,7 @@ class Cluster:
     def __init__(self, state, port, secure):
         self.state = state
         self.port = port
+        self.killed = set()
         self.addresses = [f"127.0.0.1:{port + index}" for index in range(3)]
         self.bootstrap = ",".join(self.addresses)
         self.identities = Identities(state / "cluster/security", state.parent / "identities") if secure else None
@@ -73,9 +76,31 @@ class Cluster:
     def kill(self, broker):
         pid = (self.state / f"cluster/broker-{broker}/pid").read_text().split()[0]
         os.kill(int(pid), signal.SIGKILL)
+        self.killed.add(broker)
 
     def restart_killed(self):
         self._balsa("up")
+        self.killed.clear()
+
+    def configure(self, broker, option):
+        """Takes effect when the broker starts again."""
+        with (self.state / f"cluster/broker-{broker}/broker.properties").open("a") as file:
+            print(f"\n{option}", file=file)
+
+    def metric(self, broker, series):
+        """Returns the value of a metric with its labels, or zero."""
+        address = f"127.0.0.1:{self.port + 200 + broker - 1}"
+        connection = http.client.HTTPConnection(address, timeout=PATIENCE)
+        if self.security:
+            context = ssl.create_default_context(cafile=self.security["ca_file"])
+            context.load_cert_chain(self.security["certificate_file"], self.security["key_file"])
+            connection = http.client.HTTPSConnection(address, timeout=PATIENCE, context=context)
+        with contextlib.closing(connection):
+            connection.request("GET", "/metrics")
+            response = connection.getresponse()
+            equal(response.status, 200)
+            lines = response.read().decode().splitlines()
+        return sum(float(line.split()[-1]) for line in lines if line.startswith(series + " "))
 
     def stop(self):
         self._balsa("down")
@@ -91,6 +116,7 @@ class ClientError(Exception):
         super().__init__(f"{op} failed: {error}")
         self.reason = error["reason"]
         self.message = error["message"]
+        self.end_offset = error.get("end_offset")
 
 
 class Driver:
@@ -219,7 +245,7 @@ def poll_until(consumers, condition, description):
 
 
 class PortForward:
-    """Forwards TCP connections to one broker, and can drop its responses."""
+    """Forwards TCP connections to one broker, and can drop its responses or reject connections."""
 
     def __init__(self, address, host):
         target, port = address.split(":")
@@ -228,6 +254,7 @@ class PortForward:
         self._sockets = []
         self.address = f"{host}:{self._listener.getsockname()[1]}"
         self.drop_responses = False
+        self.connections_to_reject = 0
         self.response_bytes = 0
         threading.Thread(target=self._accept, daemon=True).start()
 
@@ -249,6 +276,10 @@ class PortForward:
         with contextlib.suppress(OSError):
             while True:
                 client, _ = self._listener.accept()
+                if self.connections_to_reject:
+                    self.connections_to_reject -= 1
+                    client.close()
+                    continue
                 broker = socket.create_connection(self._target)
                 self._sockets += [client, broker]
                 for ends in ((client, broker, False), (broker, client, True)):

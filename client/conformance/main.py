@@ -12,6 +12,7 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import asyncio_client
 import failover
 import python_client
 import security
@@ -46,7 +47,7 @@ def run_language(language, cluster, start_driver, pattern, stopping):
 
     results = []
     modules = [suite, transactions] + ([security] if cluster.security else [])
-    modules += [python_client] if language == "python" else []
+    modules += {"python": [python_client], "asyncio": [asyncio_client]}.get(language, [])
     for test in (test for module in modules for test in tests_of(module, pattern)):
         if language in getattr(test, "languages", LANGUAGES) and not stopping.is_set():
             results.append(attempt(language, test, lambda: run(test)))

@@ -1,11 +1,17 @@
 """Tests of the Python client's own API, which the driver protocol does not reach."""
 
+import contextlib
+import os
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-from balsa import Acl, Admin, BalsaError, Consumer, Producer, Security, TopicPartition
+from balsa import Acl, Admin, BalsaError, Consumer, EndOffsetMismatchError, Producer, Record, Security, TopicPartition
+from balsa._errors import AttemptError
+from balsa._transport import Transport
+from balsa.v1.fetch_pb2 import FetchRequest
+from balsa.v1.produce_pb2 import ProduceRequest
 from harness import PATIENCE, equal, until
 from suite import numbers
 
@@ -45,7 +51,7 @@ def test_send_reports_permanent_errors_at_once(t):
     with Producer(**t.cluster.python_options(), max_block=float("inf")) as producer:
         equal(raised(lambda: producer.send(t.name + "-missing", b"")).reason, "UNKNOWN_TOPIC")
         equal(raised(lambda: producer.send(t.name, b"", partition=1)).reason, "UNKNOWN_PARTITION")
-        equal(raised(lambda: producer.send(t.name, bytes(9 << 20))).reason, "RECORD_TOO_LARGE")
+        equal(raised(lambda: producer.send(t.name, bytes(33 << 20))).reason, "RECORD_TOO_LARGE")
     equal(raised(lambda: producer.send(t.name, b"")).reason, "CLOSED")
 
 
@@ -69,6 +75,15 @@ def test_buffer_is_bounded_and_close_tells_sent_from_unsent(t):
         equal(raised(lambda: producer.send(t.name, bytes(4000))).reason, "BUFFER_FULL")
         producer.close(timeout=0)
     equal([future.exception(0).definitely_not_written for future in (sent, unsent)], [False, True])
+
+
+def test_reconnecting_does_not_depend_on_the_backup_poller_of_grpc(t):
+    forward, _ = t.port_forward()
+    forward.connections_to_reject = 3
+    security = t.cluster.security and f"balsa.Security(**{t.cluster.security!r})"
+    program = f"import balsa\nwith balsa.Admin({forward.address!r}, security={security}) as admin: admin.list_topics()"
+    without_poller = os.environ | {"GRPC_CLIENT_CHANNEL_BACKUP_POLL_INTERVAL_MS": "0"}
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=PATIENCE, env=without_poller)
 
 
 def test_exit_flushes_the_producer(t):
@@ -264,3 +279,72 @@ def test_commit_with_an_unknown_outcome_can_only_be_repeated(t):
         error = raised(producer.commit_transaction)
         equal((error.reason, error.abortable, error.fatal), ("PRODUCER_FENCED", False, True))
     equal(t.reader(isolation_level="read_committed").read(1), ["once"])
+
+
+def test_append_raises_a_mismatch_error_only_if_a_lost_attempt_cannot_succeed(t):
+    t.topic()
+    t.fill(["0"])
+    with Producer(**t.cluster.python_options()) as producer:
+        start, faults = producer._cluster.start, []
+
+        def intercept(request, *arguments, **options):
+            if isinstance(request, ProduceRequest) and faults:
+                raise faults.pop()
+            return start(request, *arguments, **options)
+
+        with mock.patch.object(producer._cluster, "start", intercept):
+            for expected, definite in ((0, True), (2, False)):
+                faults.append(AttemptError("UNAVAILABLE", "connection lost", False))
+                error = raised(lambda: producer.append(t.name, 0, [Record(b"")], expected_end_offset=expected))
+                equal((error.reason, error.definitely_not_written), ("END_OFFSET_MISMATCH", definite))
+                equal(isinstance(error, EndOffsetMismatchError), definite)
+
+
+def test_append_stays_out_of_a_recreated_topic(t):
+    t.topic()
+    with Producer(**t.cluster.python_options()) as producer:
+        producer.append(t.name, 0, [Record(b"old")], expected_end_offset=0)
+        t.admin.delete_topic(topic=t.name)
+        t.topic(2)
+        # Only the new topic has this partition, so the producer has to learn of it.
+        producer.append(t.name, 1, [Record(b"new")], expected_end_offset=0)
+        error = raised(lambda: producer.append(t.name, 0, [Record(b"old")], expected_end_offset=1))
+        equal((error.reason, error.definitely_not_written), ("UNKNOWN_TOPIC", True))
+
+
+def test_fetch_session_survives_faults_and_ends_on_close(t):
+    t.topic()
+    start, requests, faults, values = Transport.start, [], [], []
+
+    def intercept(transport, endpoint, request, *arguments):
+        fault = None
+        if isinstance(request, FetchRequest):
+            requests.append(request)
+            fault = faults.pop() if faults and request.session.epoch > 0 else None
+        if fault == "evict":
+            request.session.epoch += 1
+        elif fault == "interrupt":
+            raise KeyboardInterrupt
+        call = start(transport, endpoint, request, *arguments)
+        if fault == "cancel":
+            call.cancel()
+        return call
+
+    def is_settled():
+        requests.clear()
+        pending = bool(faults)
+        with contextlib.suppress(KeyboardInterrupt):
+            values.extend(record.value.decode() for record in consumer.poll(0.1))
+        return not pending and len(values) >= len(written) and requests and not requests[-1].partitions
+
+    written = []
+    with mock.patch.object(Transport, "start", intercept):
+        with Consumer(**t.cluster.python_options(), auto_offset_reset="earliest") as consumer:
+            consumer.assign([TopicPartition(t.name, 0)])
+            for name in ("evict", "cancel", "interrupt"):
+                faults.append(name)
+                written.append(name)
+                t.fill([name])
+                until(is_settled, "a request lists no partitions")
+                equal(values, written)
+    equal(requests[-1].session.epoch, -1)

@@ -167,7 +167,7 @@ def test_deleted_user_stops_running_clients(t):
     equal([consumer.values(0) for consumer in consumers], [["allowed"]] * 2)
 
 
-@only_in("python", "typescript")
+@only_in("python", "asyncio", "typescript")
 def test_renewed_files_take_effect(t):
     identities = t.cluster.identities
     t.topic()
@@ -182,7 +182,7 @@ def test_renewed_files_take_effect(t):
     until(lambda: all(admin.list_topics() == [t.name] for admin in admins), "the clients use the renewed files")
 
 
-@only_in("python", "typescript")
+@only_in("python", "asyncio", "typescript")
 def test_admin_manages_access(t):
     principal = f"User:{t.name}"
     equal(t.admin.principal(), "User:admin")

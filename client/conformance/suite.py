@@ -3,6 +3,7 @@
 import contextlib
 import time
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import ClientError, PortForward, b64, equal, poll_until, record, until
 
@@ -72,15 +73,15 @@ def only_in(*languages):
     return restrict
 
 
-needs_single_address = only_in("python", "typescript")
+needs_single_address = only_in("python", "asyncio", "typescript")
 
 
 @contextlib.contextmanager
-def fails_with(reason):
+def fails_with(reason, end_offset=None):
     try:
         yield
     except ClientError as error:
-        equal(error.reason, reason)
+        equal((error.reason, error.end_offset), (reason, end_offset))
     else:
         raise AssertionError(f"expected {reason}, but the call succeeded")
 
@@ -210,6 +211,48 @@ def test_everything_works_through_one_address(t):
     assert forward.response_bytes > 300_000, "the consumer bypassed the port forward"
 
 
+def append(t, producer, values, expected, partition=0):
+    records = [{"key": None, "value": b64(value)} for value in values]
+    return producer.append(topic=t.name, partition=partition, records=records, expected_end_offset=expected)
+
+
+def test_append_writes_only_at_the_expected_end_offset(t):
+    t.topic(2)
+    producer, rival = t.create("producer"), t.create("producer", t.other_driver)
+    equal(append(t, producer, ["0", "1"], 0), 0)
+    # The first is a new append with the same content, and not a retry.
+    for expected in (0, 1, 3):
+        with fails_with("END_OFFSET_MISMATCH", end_offset=2):
+            append(t, producer, ["0", "1"], expected)
+    equal(append(t, rival, ["2"], 2), 2)
+    with fails_with("END_OFFSET_MISMATCH", end_offset=3):
+        append(t, producer, ["late"], 2)
+    equal(producer.write([record(t.name, "3", partition=0)]), [(0, 3)])
+    fields = {"key": b64("k"), "value": b64("4"), "headers": [["h", b64("v")]], "timestamp": 1_700_000_000_000}
+    equal(producer.append(topic=t.name, partition=0, records=[fields], expected_end_offset=4), 4)
+    equal(producer.write([record(t.name, "5", partition=0)]), [(0, 5)])
+    equal(append(t, producer, ["other"], 0, partition=1), 0)
+    consumer = t.reader()
+    equal(consumer.read(6), numbers(0, 6))
+    equal(consumer.records[4], fields | {"topic": t.name, "partition": 0, "offset": 4})
+
+
+@needs_single_address
+def test_append_whose_response_was_lost_reports_its_success(t):
+    t.topic()
+    forward, options = t.port_forward()
+    producer, observer = t.create("producer", **options), t.create("admin", t.other_driver)
+    append(t, producer, ["0"], 0)
+    forward.drop_responses = True
+    with ThreadPoolExecutor() as pool:
+        retried = pool.submit(append, t, producer, ["1"], 1)
+        until(lambda: observer.end_offset(topic=t.name, partition=0) == 2, "the first attempt is written")
+        t.fill(["2"])
+        forward.recover()
+        equal(retried.result(), 1)
+    equal(append(t, producer, ["3"], 3), 3)
+
+
 def test_seek_discards_prefetched_records(t):
     t.topic()
     t.fill(numbers(0, 10))
@@ -218,6 +261,26 @@ def test_seek_discards_prefetched_records(t):
     t.fill(numbers(10, 12))
     consumer.seek(topic=t.name, partition=0, offset=7)
     equal(consumer.read(5), numbers(7, 12))
+
+
+def test_fetch_session_follows_seeks_and_assignments(t):
+    """Some of the four partitions share a broker, so they change while the session waits for the others."""
+    t.topic(4)
+    consumer = t.reader(partitions=4)
+    everything = [[t.name, partition] for partition in range(4)]
+    for partition in range(4):
+        t.fill(numbers(0, 3), partition)
+        equal(consumer.read(3), numbers(0, 3))
+        equal(consumer.step(), [])
+        consumer.seek(topic=t.name, partition=partition, offset=1)
+        t.fill(["3"], partition)
+        equal(consumer.read(3), numbers(1, 4))
+        equal(consumer.step(), [])
+        consumer.assign(partitions=everything[:partition] + everything[partition + 1 :])
+        t.fill(["4"], partition)
+        equal(consumer.step(), [])
+        consumer.assign(partitions=everything)
+        equal(consumer.read(5), numbers(0, 5))
 
 
 def test_consumer_passes_the_gaps_of_a_compacted_topic(t):

@@ -188,4 +188,4 @@ def test_write_transaction_commits_once(t):
     until(lambda: t.committed() == {0: 8}, "the offset is committed")
 
 
-test_write_transaction_commits_once.languages = {"python", "typescript"}
+test_write_transaction_commits_once.languages = {"python", "asyncio", "typescript"}

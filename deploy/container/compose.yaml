@@ -2,6 +2,8 @@
 #
 #   docker compose up -d                         # clients run in this network and bootstrap from broker-1:9092
 #   BALSA_HOST=localhost docker compose up -d    # clients run on the host and bootstrap from localhost:9092
+#
+# Kafka clients use port 9392 instead of 9092.
 name: balsa
 
 x-broker: &broker
@@ -39,8 +41,10 @@ services:
       BALSA_NODE_ID: "1"
       BALSA_LISTENER: 0.0.0.0:9092
       BALSA_ADVERTISED_LISTENER: ${BALSA_HOST:-broker-1}:9092
+      BALSA_KAFKA_LISTENER: 0.0.0.0:9392
+      BALSA_ADVERTISED_KAFKA_LISTENER: ${BALSA_HOST:-broker-1}:9392
       BALSA_ADVERTISED_PEER_LISTENER: broker-1:9192
-    ports: ["127.0.0.1:9092:9092", "127.0.0.1:9292:9292"]
+    ports: ["127.0.0.1:9092:9092", "127.0.0.1:9292:9292", "127.0.0.1:9392:9392"]
     volumes: ["broker-1:/var/lib/balsa"]
 
   broker-2:
@@ -50,8 +54,10 @@ services:
       BALSA_NODE_ID: "2"
       BALSA_LISTENER: 0.0.0.0:9093
       BALSA_ADVERTISED_LISTENER: ${BALSA_HOST:-broker-2}:9093
+      BALSA_KAFKA_LISTENER: 0.0.0.0:9393
+      BALSA_ADVERTISED_KAFKA_LISTENER: ${BALSA_HOST:-broker-2}:9393
       BALSA_ADVERTISED_PEER_LISTENER: broker-2:9192
-    ports: ["127.0.0.1:9093:9093", "127.0.0.1:9293:9292"]
+    ports: ["127.0.0.1:9093:9093", "127.0.0.1:9293:9292", "127.0.0.1:9393:9393"]
     volumes: ["broker-2:/var/lib/balsa"]
 
   broker-3:
@@ -61,8 +67,10 @@ services:
       BALSA_NODE_ID: "3"
       BALSA_LISTENER: 0.0.0.0:9094
       BALSA_ADVERTISED_LISTENER: ${BALSA_HOST:-broker-3}:9094
+      BALSA_KAFKA_LISTENER: 0.0.0.0:9394
+      BALSA_ADVERTISED_KAFKA_LISTENER: ${BALSA_HOST:-broker-3}:9394
       BALSA_ADVERTISED_PEER_LISTENER: broker-3:9192
-    ports: ["127.0.0.1:9094:9094", "127.0.0.1:9294:9292"]
+    ports: ["127.0.0.1:9094:9094", "127.0.0.1:9294:9292", "127.0.0.1:9394:9394"]
     volumes: ["broker-3:/var/lib/balsa"]
 
 volumes:

@@ -43,7 +43,8 @@ func run(address, topic string) error {
 	if err := createTopic(ctx, conn, topic); err != nil {
 		return fmt.Errorf("create topic: %w", err)
 	}
-	target := &balsav1.TopicPartition{Topic: topic, Partition: 1}
+	partition := int32(1)
+	target := &balsav1.TopicPartition{Topic: topic, Partition: &partition}
 	first, err := produce(ctx, conn, target)
 	if err != nil {
 		return fmt.Errorf("produce: %w", err)

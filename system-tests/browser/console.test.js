@@ -1,6 +1,7 @@
 // Runs in order against one cluster, which ./check starts.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -10,6 +11,8 @@ import { chromium } from 'playwright-core';
 
 const { BALSA, CHROMIUM, PORT, SCREENSHOTS } = process.env;
 const MARKUP = '<b id="injected">bold</b>';
+const DESKTOP = { width: 1440, height: 900 };
+const PHONE = { width: 390, height: 844 };
 const origin = (broker) => `http://127.0.0.1:${Number(PORT) + 199 + broker}`;
 const balsa = (command) => promisify(execFile)(BALSA, command.split(' '));
 
@@ -17,7 +20,7 @@ const browser = await chromium.launch({
   executablePath: CHROMIUM,
   args: ['--no-proxy-server', '--host-resolver-rules=MAP *.example 127.0.0.1'],
 });
-const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+const page = await browser.newPage({ viewport: DESKTOP });
 page.setDefaultTimeout(90_000);
 page.on('dialog', (dialog) => dialog.accept());
 
@@ -32,6 +35,7 @@ afterEach(() => assert.deepEqual(errors.splice(0), []));
 
 const clients = [];
 let load;
+let victim;
 after(async () => {
   clearInterval(load);
   clients.forEach((client) => client.kill('SIGKILL'));
@@ -47,6 +51,9 @@ function startClient(command) {
 const open = (hash) => page.goto(`${origin(1)}/#/${hash}`);
 const region = (name) => page.getByRole('region', { name, exact: true });
 const click = (name, role = 'button') => page.getByRole(role, { name, exact: true }).click();
+const fill = (label, text) => page.getByLabel(label, { exact: true }).fill(text);
+const choose = (name, value) => page.getByRole('combobox', { name, exact: true }).selectOption(value);
+const row = (hasText) => page.getByRole('row').filter({ hasText });
 const offsets = () => page.locator('tr.record td:first-child').allTextContents();
 const awaitFirstOffset = (offset) =>
   page.locator(`tr.record:first-child td:first-child button:text-is("${offset}")`).waitFor();
@@ -59,25 +66,58 @@ async function see(text, scope = page) {
   }
 }
 
-async function produce(record, topic = 'samples') {
+async function call(method, request) {
   const headers = { 'Content-Type': 'application/json' };
-  const body = JSON.stringify(record, (name, value) =>
+  const body = JSON.stringify(request, (name, value) =>
     value?.type === 'Buffer' ? Buffer.from(value.data).toString('base64') : value,
   );
-  const response = await fetch(`${origin(2)}/api/produce?topic=${topic}&partition=0`, {
+  const response = await fetch(`${origin(1)}/balsa.v1.${method}`, {
     method: 'POST',
     headers,
     body,
   });
-  assert.equal(response.status, 200, await response.text());
+  const text = await response.text();
+  assert.equal(response.status, 200, text);
+  return JSON.parse(text);
+}
+
+const produceRequest = (record, topic = 'samples', partition = 0) => ({
+  writes: [
+    {
+      target: { topic, partition },
+      records: { records: [{ ...record, hasKey: 'key' in record, nullValue: !record.value }] },
+    },
+  ],
+});
+
+/** Resolves to the offset. The first write to a topic may precede its leader. */
+async function produce(record, topic, partition) {
+  for (;;) {
+    const [{ appended, error }] = (await call('ProduceService/Produce', produceRequest(record, topic, partition)))
+      .results;
+    if (appended) return appended.baseOffset;
+    assert.ok(error.definitelyNotWritten && /^NOT?_LEADER$/.test(error.reason), error.message);
+  }
+}
+
+const getCluster = () => call('ClusterService/GetCluster', { includePartitions: true });
+
+/** Resolves `route` to the page's next call of the method, which then waits. */
+async function holdNext(method) {
+  let hold;
+  const route = new Promise((resolve) => (hold = resolve));
+  await page.route(`**/${method}`, hold, { times: 1 });
+  return { route };
 }
 
 async function screenshot(name) {
   if (!SCREENSHOTS) return;
-  for (const colorScheme of ['dark', 'light']) {
-    await page.emulateMedia({ colorScheme });
+  await page.locator('.spinner').first().waitFor({ state: 'detached' });
+  for (const variant of ['phone', 'dark', 'light']) {
+    await page.setViewportSize(variant === 'phone' ? PHONE : DESKTOP);
+    await page.emulateMedia({ colorScheme: variant === 'dark' ? 'dark' : 'light' });
     await page.evaluate(() => new Promise(requestAnimationFrame));
-    await page.screenshot({ path: `${SCREENSHOTS}/${name}-${colorScheme}.png`, fullPage: true });
+    await page.screenshot({ path: `${SCREENSHOTS}/${name}-${variant}.png`, fullPage: true });
   }
 }
 
@@ -96,7 +136,7 @@ test('a new cluster shows empty states', async () => {
   }
 });
 
-test('traffic appears in the charts and tables', async () => {
+test('topics are listed with their sizes', async () => {
   await Promise.all([balsa('topic create orders --partitions 24'), balsa('topic create samples --partitions 1')]);
   const producer = startClient('produce orders --key-separator =');
   let id = 0;
@@ -105,14 +145,10 @@ test('traffic appears in the charts and tables', async () => {
   }, 100);
   startClient('consume orders --group billing --from earliest');
 
-  await open('');
-  await see(/^[1-9].*B\/s$/, region('Throughput').locator('.u-legend'));
-  await click('Topics', 'link');
+  await open('topics');
   await see('orders', region('2 topics'));
+  await see(/^[1-9].*B$/, row('orders'));
   await screenshot('topics');
-  await open('topic?name=orders&tab=configuration');
-  await see('retention.ms');
-  await screenshot('configuration');
 });
 
 test('records are shown as data, whatever they hold', async () => {
@@ -136,7 +172,7 @@ test('records are shown as data, whatever they hold', async () => {
 
   await click('3');
   await see('first 262 kB of 900 kB');
-  const [download] = await Promise.all([page.waitForEvent('download'), click('Download', 'link')]);
+  const [download] = await Promise.all([page.waitForEvent('download'), click('Download')]);
   assert.ok(large.equals(await readFile(await download.path())));
   await click('3');
 });
@@ -144,7 +180,7 @@ test('records are shown as data, whatever they hold', async () => {
 test('the browser produces, follows, pages and seeks', async () => {
   await click('Produce a record');
   await region('Produce a record').locator('textarea').first().fill('typed é');
-  await click('Write to partition 0');
+  await click('Write');
   await see('Wrote offset 4 of partition 0');
   await see('typed é', region('Records'));
   await screenshot('produce');
@@ -172,6 +208,8 @@ test('an open transaction is hidden from read_committed and can be aborted', asy
   startClient('produce samples --transactional-id import -X transaction.timeout.ms=600000').stdin.write('pending\n');
   await page.getByLabel('Follow').check();
   await see('unstable');
+  await click('61');
+  await see(/Transactional producer \d+, epoch \d/);
   await page.getByRole('combobox', { name: 'Isolation level' }).selectOption('read_committed');
   await awaitFirstOffset(60);
 
@@ -193,7 +231,167 @@ test('a group shows its members, offsets and rebalances', async () => {
   await see('orders', region('Members'));
   await see('orders-0', region('Offsets'));
   await see('Member joined', region('Rebalances'));
+  await see(/\d m?s$/, region('Offsets'));
   await screenshot('group');
+
+  await click('Reset offsets');
+  await click('Preview');
+  await see('Nothing has changed yet');
+  await see('Stop its consumers');
+  assert.ok(await page.getByRole('button', { name: 'Apply' }).isDisabled());
+});
+
+test('a group is reset only after a preview', async () => {
+  const committed = async () => (await call('OffsetService/FetchOffsets', { group: 'audit' })).offsets[0].offset;
+  await call('OffsetService/CommitOffsets', {
+    group: 'audit',
+    offsets: [{ target: { topic: 'samples', partition: 0 }, offset: 40 }],
+  });
+  await open('topic?name=samples&tab=consumers');
+  await see(/^22$/, region('1 group'));
+  await see(/^[1-9].* (ms|s|min)$/, row('audit'));
+  await screenshot('consumers');
+  await click('audit', 'link');
+  await click('Reset offsets');
+  await click('Preview');
+  await see('replays 40 records');
+  await choose('Reset to', 'shiftBy');
+  await fill('Records (negative: back)', '-15');
+  assert.ok(await page.getByRole('button', { name: 'Apply' }).isDisabled());
+  await click('Preview');
+  await see('replays 15 records');
+  assert.equal(await committed(), '40');
+  await screenshot('reset');
+  await click('Apply');
+  await see('Reset 1 partition');
+  assert.equal(await committed(), '25');
+  await click('25', 'link');
+  await awaitFirstOffset(25);
+});
+
+test('a topic is created and altered, with units', async () => {
+  const configs = async () => (await call('TopicService/GetTopic', { name: 'events' })).configs;
+  await open('topics');
+  await click('New topic');
+  await fill('Name', 'events');
+  await fill('Partitions', '8');
+  await fill('Replication factor', '1');
+  await fill('Retention time', 'a while');
+  await click('Create');
+  await see('needs a value such as', page.getByRole('alert'));
+  await fill('Retention time', '36h');
+  await screenshot('create');
+  await click('Create');
+  await see('Created topic events');
+  assert.equal((await configs())['retention.ms'], '129600000');
+
+  await click('events', 'link');
+  await click('Configuration', 'link');
+  await see('36 h', row(/^retention.ms/));
+  await click('Edit retention.bytes');
+  await fill('retention.bytes', '2gib');
+  await screenshot('configuration');
+  await click('Save');
+  await see('2 GiB', row(/^retention.bytes/));
+  await see('Set retention.bytes to 2 GiB');
+  await click('Reset retention.ms');
+  await see('Set retention.ms to 7 d');
+  assert.deepEqual(await configs(), { 'retention.bytes': '2147483648' });
+  await fill('New total', '12');
+  await click('Add partitions');
+  await see('now has 12 partitions');
+  await see(/^12$/, region('Summary'));
+});
+
+test('the key chooses the partition', async () => {
+  await click('Records', 'link');
+  await click('Produce a record');
+  await fill('Key', 'foobar');
+  await click('Write');
+  // Kafka's murmur2 hash of this key is -790332482.
+  await see('Wrote offset 0 of partition 6');
+  await see('foobar', region('Records'));
+});
+
+test('a search finds one record among five million, and links to it', async () => {
+  await balsa(
+    'perf produce events --records 5000000 --record-size 8 --payload text --warm-up 0 --quiet -X batch.size=262144 -X linger.ms=100',
+  );
+  const timestampMs = new Date('2020-02-03T04:05:06.500').getTime();
+  const value = Buffer.from('{"order":8812,"status":"Refund requested","amount":"41.90"}');
+  const offset = await produce({ key: Buffer.from('customer-77'), value, timestampMs }, 'events', 7);
+
+  for (const inputs of [
+    { 'Exact key': 'customer-77' },
+    { 'From (local time)': '2020-02-03T04:05:06', To: '2020-02-03T04:05:06' },
+    { Text: 'refund REQUESTED' },
+  ]) {
+    await click('Search', 'link');
+    await page.locator('.search-status').waitFor({ state: 'detached' });
+    for (const [label, text] of Object.entries(inputs)) await fill(label, text);
+    await click('Search');
+    await see(/^Complete$/);
+    assert.deepEqual(await page.locator('tr.record button').allTextContents(), [offset]);
+  }
+  await see('5,000,002 offsets covered');
+  await see('Refund requested', page.locator('mark'));
+  await click(offset);
+  await screenshot('search');
+
+  await click('Link to this record', 'link');
+  await see(`Partition 7, offset ${offset}`);
+  await page.reload();
+  await see('"order": 8812', region('Value'));
+  await screenshot('record');
+  await page.goto(page.url().replace(/topicId=.*/, `topicId=${randomUUID()}`));
+  await see('Not found');
+});
+
+test('a search stops at its bound, and can be cancelled and continued', async () => {
+  await open('topic?name=events&tab=search&from=86400000');
+  await see('Paused at the match limit');
+  await see('100 matches');
+  const held = await holdNext('SearchRecords');
+  await click('Continue');
+  const request = (await held.route).request();
+  await screenshot('searching');
+  await Promise.all([page.waitForEvent('requestfailed', (failed) => failed === request), click('Cancel')]);
+  await see('Cancelled');
+  await click('Continue');
+  await see('200 matches');
+  assert.equal(new Set(await page.locator('tr.record').allInnerTexts()).size, 200);
+  await call('TopicService/DeleteTopic', { name: 'events' });
+  await page.reload();
+  await see('Not found');
+});
+
+test('traffic appears in the charts', async () => {
+  await open('');
+  await see(/^[1-9].*B\/s$/, region('Throughput').locator('.u-legend'));
+  await open('topic?name=orders&tab=throughput');
+  await see(/^[1-9].*B\/s$/, region('Bytes per second').locator('.u-legend'));
+  assert.equal((await page.waitForResponse('**/GetActivity')).headers()['content-encoding'], 'gzip');
+  await screenshot('throughput');
+});
+
+test('each broker has a page, and takes faults through another one', async () => {
+  await click('Brokers', 'link');
+  await see('Controller', region('3 brokers'));
+  await screenshot('brokers');
+  await click('Broker 2', 'link');
+  await see(/broker-?2/, region('Data directories'));
+  await see('orders-0', region('Partitions'));
+  await screenshot('broker');
+
+  await click('Faults', 'link');
+  await choose('Target', '3');
+  await page.getByRole('button', { name: /^Slow disk/ }).click();
+  await fill('Amount (ms)', '1');
+  await fill('Duration (s)', '600');
+  await click('Inject');
+  await see('Slow disk, 1 ms', row('Broker 3'));
+  await click('Heal');
+  await see('No active faults');
 });
 
 test('another site can neither write nor read', async (t) => {
@@ -201,13 +399,16 @@ test('another site can neither write nor read', async (t) => {
   await once(site, 'listening');
   const other = await browser.newPage();
   t.after(() => other.close().then(() => site.close()));
-  const target = `${origin(1)}/api/produce?topic=samples&partition=0`;
+  const target = `${origin(1)}/balsa.v1.ProduceService/Produce`;
   await other.goto(`http://127.0.0.1:${site.address().port}/`);
-  await other.evaluate((url) => fetch(url, { method: 'POST', mode: 'no-cors', body: '{}' }).catch(String), target);
-  const { position } = await (await fetch(target.replace('produce', 'records'))).json();
-  assert.equal(position.highWatermark, 62);
+  const body = JSON.stringify(produceRequest({}));
+  await other.evaluate(
+    ([url, body]) => fetch(url, { method: 'POST', mode: 'no-cors', body }).catch(String),
+    [target, body],
+  );
+  assert.equal(await produce({}), '62');
 
-  const rebound = await other.goto(`${origin(1).replace('127.0.0.1', 'other.example')}/api/cluster`);
+  const rebound = await other.goto(`${origin(1).replace('127.0.0.1', 'other.example')}/`);
   assert.equal(rebound.status(), 403);
 });
 
@@ -229,13 +430,13 @@ test('a drained broker and a running reassignment are shown', async () => {
   await balsa('topic delete archive --yes');
   await balsa('broker undrain 3');
   await region('Reassignments').waitFor({ state: 'detached' });
-  await page.getByText('Drained').waitFor({ state: 'detached' });
+  await region('Broker 3').getByText('Drained').waitFor({ state: 'detached' });
 });
 
 test('a killed leader is seen live', async () => {
   await see('The cluster is healthy');
-  const { topics } = await (await fetch(`${origin(1)}/api/cluster`)).json();
-  const victim = topics.find(({ name }) => name === 'orders').partitions.find(({ leader }) => leader > 1).leader;
+  const { topicDetails: topics } = await getCluster();
+  victim = topics.find(({ name }) => name === 'orders').partitions.find(({ leaderId }) => leaderId > 1).leaderId;
   const tiles = () =>
     region(`Broker ${victim}`)
       .locator('canvas')
@@ -264,23 +465,26 @@ test('a killed leader is seen live', async () => {
   await screenshot('failover');
   await click('Elections', 'link');
   await see(`Broker ${victim} →`, region('Leader changes'));
+  await see(/Leader (unreachable|timed out)/, row(`Broker ${victim} →`));
   await screenshot('elections');
+  await open(`broker?id=${victim}`);
+  await see('is dead or unreachable', region('Health'));
+  await screenshot('dead-broker');
   await click('Partitions', 'link');
   await see('Under-replicated');
   await screenshot('partitions');
 });
 
 test('loading, failed and outdated data are marked', async () => {
-  let held;
-  const requested = new Promise((resolve) => (held = resolve));
-  await page.route('**/api/groups?*', held, { times: 1 });
+  const held = await holdNext('ListGroups');
   await click('Groups', 'link');
   await see('Loading');
-  await (await requested).fulfill({ status: 503, json: { reason: 'NO_LEADER', message: 'no coordinator' } });
+  await (await held.route).fulfill({ status: 503, json: { reason: 'NO_LEADER', message: 'no coordinator' } });
   await see('No coordinator', page.getByRole('alert'));
 
   await click('Overview', 'link');
-  await page.route('**/api/**', (route) => route.abort());
+  await region('Elections').locator('svg').waitFor();
+  await page.route('**/balsa.v1.*/*', (route) => route.abort());
   await see('Health is unknown');
   await see('This page shows the state at');
   await screenshot('unreachable');
@@ -288,21 +492,43 @@ test('loading, failed and outdated data are marked', async () => {
 });
 
 test('10,000 partitions keep the document small', async () => {
-  const cluster = await (await fetch(`${origin(1)}/api/cluster`)).json();
-  const { partitions } = cluster.topics.find(({ name }) => name === 'orders');
-  cluster.topics = Array.from({ length: 100 }, (_, topic) => ({
+  const cluster = await getCluster();
+  const orders = cluster.topicDetails.find(({ name }) => name === 'orders');
+  Object.assign(cluster, { topics: 100, partitions: 10_000 });
+  cluster.topicDetails = Array.from({ length: 100 }, (_, topic) => ({
+    ...orders,
     name: `topic${topic}`,
-    internal: false,
-    partitions: Array.from({ length: 100 }, (_, i) => partitions[(topic + i) % partitions.length]),
+    partitionCount: 100,
+    underReplicatedPartitions: 100,
+    partitions: Array.from({ length: 100 }, (_, i) => ({
+      ...orders.partitions[(topic + i) % orders.partitionCount],
+      partition: i,
+    })),
   }));
-  await page.route('**/api/cluster?*', (route) => route.fulfill({ json: cluster }));
+  await page.route('**/GetCluster', (route) => route.fulfill({ json: cluster }));
   await page.reload();
   await see('10,000', region('Health'));
   assert.ok((await page.locator('*').count()) < 2_000);
+  await see('89 other topics', region('Broker 1'));
   await screenshot('large');
   await click('Partitions', 'link');
   await see('1–50 of 10,000');
   assert.ok((await page.locator('*').count()) < 2_000);
   await page.getByLabel('Filter partitions').pressSequentially('topic99-99');
   await see('topic99-99', region('1 partition'));
+  await page.unrouteAll();
+});
+
+test('the pages work without a controller', async () => {
+  await click('Faults', 'link');
+  await choose('Target', victim === 2 ? '3' : '2');
+  await page.getByRole('button', { name: /^Kill/ }).click();
+  await click('Inject');
+  await click('Overview', 'link');
+  await see(/^no controller$/, region('Health'));
+  await see('without broker 2, 3', region('Throughput'));
+  await screenshot('no-controller');
+  await open('topic?name=orders&tab=configuration');
+  await see('Leaderless', region('Summary'));
+  await see('7 d', region('Options'));
 });

@@ -12,10 +12,13 @@ const load = (name) => {
 const { asHexDump, asJson, decode, encode, preview } = await load('bytes.js');
 const format = await load('format.js');
 const { fillBackward } = await load('paging.js');
+const { mapLayout } = await load('map-layout.js');
+const { advance, newSearch, progress } = await load('search.js');
+const { formatOption, parseOption } = await load('units.js');
 
 function field(content, shownBytes) {
   const bytes = Buffer.from(content);
-  return decode({ size: bytes.length, bytes: bytes.subarray(0, shownBytes).toString('base64') });
+  return decode(bytes.subarray(0, shownBytes), bytes.length);
 }
 
 test('text cut inside a character is still text', () => {
@@ -63,4 +66,68 @@ test('a page before a large gap holds the records next to it', async () => {
   };
   assert.deepEqual(await before(10_000_000), [99_997, [99_997, 99_998, 99_999, 3_000_000, 9_000_000]]);
   assert.deepEqual(await before(2), [0, [0, 1]]);
+});
+
+test('options survive their conversion to units', () => {
+  for (const [option, value, text] of [
+    ['retention.ms', '604800000', '7 d'],
+    ['retention.ms', '90000', '90 s'],
+    ['retention.ms', '-1', 'unlimited'],
+    ['retention.ms', '0', '0'],
+    ['retention.ms', '9007199254740993', '9007199254740993 ms'],
+    ['max.compaction.lag.ms', '9223372036854775807', 'unlimited'],
+    ['segment.bytes', '134217728', '128 MiB'],
+    ['retention.bytes', '5000000000', '5 GB'],
+    ['cleanup.policy', 'compact', 'compact'],
+  ]) {
+    assert.deepEqual([formatOption(option, value), parseOption(option, text)], [text, value]);
+  }
+  assert.equal(parseOption('retention.bytes', ' 1.5gib'), '1610612736');
+  for (const text of ['', '1M', '7 GB', '-1d']) assert.throws(() => parseOption('retention.ms', text), /such as 30 s/);
+});
+
+test('every tile of the map has a place of its own', () => {
+  for (const [topics, partitions] of [
+    [4, 24],
+    [1, 500],
+    [24, 2],
+  ]) {
+    const layout = mapLayout(Array(topics).fill({ name: 'topic', partitions: Array(partitions) }), 340);
+    assert.equal(layout.labels.length, topics);
+    assert.equal(new Set(layout.tiles.map(({ x, y }) => `${x} ${y}`)).size, topics * partitions);
+    assert.ok(layout.tiles.every(({ x, y }) => x + layout.pitch <= 340 && y + layout.pitch <= layout.height));
+  }
+});
+
+/** Each step matches one of ten offsets. */
+function scanOne({ ranges: [{ startOffset } = { startOffset: 0 }] }) {
+  const remaining = startOffset < 9 ? [{ partition: 0, startOffset: startOffset + 1, endOffset: 10 }] : [];
+  return { matches: [startOffset], remaining, scannedOffsets: 1, scannedBytes: 100 };
+}
+
+test('a search continues exactly after a bound, a cancellation and a failure', async () => {
+  const search = newSearch({});
+  const run = (bounds, step = scanOne, signal = {}) =>
+    advance(search, { maxMatches: 100, maxBytes: Infinity, ...bounds }, { step, signal, sleep() {}, onProgress() {} });
+
+  assert.equal(await run({ maxMatches: 2 }), 'matches');
+  assert.equal(await run({ maxBytes: 300 }), 'bytes');
+  assert.deepEqual([progress(search, 1), progress({ ...search, ranges: [...search.ranges, {}] }, 2)], [0.5, 0.25]);
+
+  const cancellation = new AbortController();
+  const late = (request) => cancellation.abort() ?? scanOne(request);
+  assert.equal(await run({}, late, cancellation.signal), 'cancelled');
+  assert.equal(search.matches.length, 5);
+
+  const error = { message: 'no leader', retryAfterMs: 0 };
+  const leaderless = ({ ranges }) => ({
+    matches: [],
+    remaining: [{ ...ranges[0], error }],
+    scannedOffsets: 0,
+    scannedBytes: 0,
+  });
+  await assert.rejects(run({}, leaderless), /partition 0 could not be searched: no leader/);
+
+  assert.equal(await run({}), 'complete');
+  assert.deepEqual(search.matches, [...Array(10).keys()]);
 });

@@ -106,8 +106,8 @@ class Cluster:
         self.directory = work / "cluster"
         self.kafka = ",".join(f"127.0.0.1:{PORT + 300 + index}" for index in range(3))
 
-    def start(self):
-        options = ["offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1", "auto.leader.rebalance.enable=false"]
+    def start(self, *more):
+        options = ["offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1", "auto.leader.rebalance.enable=false", *more]
         self.balsa("up", "--port", PORT, *(part for option in options for part in ("--config", option))).finish()
 
     def balsa(self, *arguments):

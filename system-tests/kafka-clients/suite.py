@@ -10,14 +10,16 @@ import json
 import os
 import re
 import signal
+import socket
 import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
-from harness import ROOT, Cluster, Failure, Program, check
+from harness import PORT, ROOT, Cluster, Failure, Program, check
 
 HERE = Path(__file__).resolve().parent
 CLIENTS, WORK = Path(sys.argv[1]), Path(sys.argv[2])
@@ -255,6 +257,169 @@ def tools():
     return "passed"
 
 
+class ToolShell:
+    """Runs Kafka's tools one after another in one JVM."""
+
+    def __init__(self):
+        javac(KAFKA_4, HERE / "ToolShell.java")
+        self.jvm = java("ToolShell", KAFKA_4, "ToolShell")
+
+    def run(self, name, arguments):
+        first = len(self.jvm.lines)
+        self.jvm.write(["\t".join([name, "--bootstrap-server", cluster.kafka, *arguments.split()])])
+        self.jvm.until(f"{name} {arguments} ended", lambda: any(line.startswith("exit ") for line in self.jvm.lines[first:]))
+        *output, status = self.jvm.lines[first:]
+        check(status == "exit 0", f"{name} {arguments} failed{self.jvm.tail()}")
+        return "\n".join(output)
+
+    def expect(self, name, arguments, pattern, found=True):
+        """Repeats a read, since it may go to a broker that is behind."""
+        self.jvm.until(
+            f"{name} {arguments} {'printed' if found else 'omitted'} {pattern}",
+            lambda: bool(re.search(pattern, self.run(name, arguments))) == found)
+
+
+def configs_tool(shell):
+    create_topic("configured", 1)
+    # The entity, an option, the arguments that list it among others, and how it is shown if not as it was set.
+    for entity, option, listing, *shown in [
+        ("--user alice", "producer_byte_rate=4096", "--entity-type users"),
+        ("--user alice", "SCRAM-SHA-512=[iterations=5000,password=secret]", "--entity-type users", "SCRAM-SHA-512=iterations=5000"),
+        ("--user-defaults", "request_percentage=12.5", "--entity-type users"),
+        ("--client loader", "consumer_byte_rate=100", "--entity-type clients"),
+        ("--client-defaults", "controller_mutation_rate=7", "--entity-type clients"),
+        ("--user alice --client-defaults", "consumer_byte_rate=200", "--entity-type users --entity-type clients"),
+        ("--ip 127.0.0.9", "connection_creation_rate=30", "--entity-type ips"),
+        ("--ip-defaults", "connection_creation_rate=40", "--entity-type ips"),
+        ("--topic configured", "flush.ms=1234", "--entity-type topics"),
+        ("--entity-type brokers --entity-default", "log.retention.ms=777777777", "--entity-type brokers --all"),
+        ("--entity-type brokers --entity-name 2", "log.cleaner.threads=2", "--entity-type brokers"),
+        ("--group tuned", "consumer.session.timeout.ms=50000", "--entity-type groups"),
+        ("--broker-logger 2", "dev.balsa.kafka=ERROR", "--broker-logger 2 --all"),
+    ]:
+        pattern = re.escape(shown[0] if shown else option)
+        shell.run("ConfigCommand", f"--alter {entity} --add-config {option}")
+        shell.expect("ConfigCommand", f"--describe {entity}", pattern)
+        shell.expect("ConfigCommand", f"--describe {listing}", pattern)
+        shell.run("ConfigCommand", f"--alter {entity} --delete-config {option.partition('=')[0]}")
+        shell.expect("ConfigCommand", f"--describe {listing}", pattern, found=False)
+
+
+def transactions_tool(shell):
+    create_topic("blocked", 1)
+    name, partition = "TransactionsCommand", "--topic blocked --partition 0"
+    for offset, ending in enumerate([f"abort {partition} --start-offset 0", "forceTerminateTransaction --transactionalId stuck"]):
+        producer = Producer({"bootstrap.servers": cluster.kafka, "transactional.id": "stuck", "transaction.timeout.ms": 900_000})
+        producer.init_transactions(60)
+        producer.begin_transaction()
+        producer.produce("blocked", "open")
+        check(producer.flush(60) == 0, "the record was not written")
+        shell.expect(name, "list --duration-filter 0 --transactional-id-pattern st.ck", r"stuck.*Ongoing")
+        shell.expect(name, "list --duration-filter 900000", "stuck", found=False)
+        shell.expect(name, "describe --transactional-id stuck", r"Ongoing.*blocked-0")
+        shell.expect(name, f"describe-producers {partition}", rf"\s{offset}\s*$")
+        # At least one of the two brokers is a follower.
+        for scope in ("--topic blocked", "--broker-id 1", "--broker-id 2"):
+            hanging = shell.run(name, f"find-hanging {scope} --max-transaction-timeout 0")
+            check("blocked" not in hanging, f"a transaction that its coordinator knows is reported as hanging: {hanging}")
+        shell.run(name, ending)
+        shell.expect(name, f"describe-producers {partition}", r"\sNone\s*$")
+    check(kcat("-C", "-t", "blocked", "-e", "-q").finish() == [], "an aborted record is visible")
+
+
+def administration():
+    """ConfigCommand and TransactionsCommand."""
+    shell = ToolShell()
+    configs_tool(shell)
+    transactions_tool(shell)
+    shell.jvm.finish()
+    return "passed"
+
+
+def reassignment_tool(shell):
+    name, plan, topics = "reassign.ReassignPartitionsCommand", WORK / "plan.json", WORK / "topics.json"
+    shell.run("TopicCommand", "--create --topic moved --replica-assignment 1")
+    kcat("-P", "-t", "moved").write(["x" * 10_000] * 1_000).finish()
+    shell.expect("LogDirsCommand", "--describe --topic-list moved", r'"partition":"moved-0","size":10\d{6},')
+    topics.write_text(json.dumps({"version": 1, "topics": [{"topic": "moved"}]}))
+    plan.write_text(shell.run(name, f"--generate --topics-to-move-json-file {topics} --broker-list 2").split()[-1])
+    planned = f"--reassignment-json-file {plan}"
+
+    shell.run(name, f"--execute {planned} --throttle 1024")
+    shell.expect(name, "--list", "moved-0: replicas: 2,1. adding: 2. removing: 1.")
+    shell.expect("LogDirsCommand", "--describe --broker-list 2", "moved-0")
+    shell.expect(name, f"--verify {planned}", "still in progress")
+    check("Successfully cancelled" in shell.run(name, f"--cancel {planned}"), "the move was not cancelled")
+    shell.expect(name, "--list", "No partition reassignments")
+    shell.expect("LogDirsCommand", "--describe --broker-list 2", "moved-0", found=False)
+
+    directory = re.search(r'"logDir":"([^"]+)"', shell.run("LogDirsCommand", "--describe --broker-list 2"))[1]
+    plan.write_text(json.dumps({"version": 1, "partitions": [
+        {"topic": "moved", "partition": 0, "replicas": [2, 3, 1], "log_dirs": [directory, "any", "any"]}]}))
+    shell.run(name, f"--execute {planned} --throttle 1024 --replica-alter-log-dirs-throttle 1024 --timeout 60000")
+    shell.run(name, f"--execute {planned} --throttle 100000000 --additional")
+    shell.expect(name, f"--verify {planned}", "(?s)moved-0 is completed.*completed successfully.*Clearing topic-level throttles")
+    shell.run("TopicCommand", "--alter --topic moved --partitions 2 --replica-assignment 2:3:1,3:1:2")
+    shell.expect("TopicCommand", "--describe --topic moved", r"(?s)Isr: 2,3,1.*Isr: 3,1,2")
+    shell.run("LeaderElectionCommand", "--election-type preferred --topic moved --partition 0")
+    shell.expect("TopicCommand", "--describe --topic moved", r"Leader: 2\s+Replicas: 2,3,1")
+    shell.expect("TopicCommand", "--describe --under-replicated-partitions", "Partition", found=False)
+    for kind in ("preferred", "unclean"):
+        shell.run("LeaderElectionCommand", f"--election-type {kind} --all-topic-partitions")
+
+
+def quorum_tool(shell):
+    name, config = "MetadataQuorumCommand", WORK / "controller.properties"
+    shell.expect(name, "describe --status", r"MaxFollowerLag:\s+0")
+    node, directory = re.search(r"(?m)^(\d)\s+(\S+).*Follower", shell.run(name, "describe --replication --human-readable")).groups()
+    shell.run(name, f"remove-controller --controller-id {node} --controller-directory-id={directory}")
+    shell.expect(name, "describe --replication", "Observer")
+    (WORK / "meta.properties").write_text(f"version=0\ndirectory.id={directory}\n")
+    config.write_text(
+        f"node.id={node}\nprocess.roles=controller\nmetadata.log.dir={WORK}\n"
+        "controller.listener.names=CONTROLLER\nlisteners=CONTROLLER://localhost:9093\n")
+    shell.run(name, f"--command-config {config} add-controller")
+    shell.expect(name, "describe --replication", "(?s)Follower.*Follower")
+
+
+def partitions():
+    """The reassignment, log-dirs, leader-election and metadata-quorum tools, and the filters of TopicCommand."""
+    shell = ToolShell()
+    reassignment_tool(shell)
+    quorum_tool(shell)
+    cluster.balsa("topic", "create", "single", "--replica-assignment", 3).finish()
+    cluster.kill(3)
+    shell.expect("TopicCommand", "--describe --unavailable-partitions", r"single.*Leader: none")
+    shell.expect("TopicCommand", "--describe --under-min-isr-partitions", "single")
+    for selection in ("under-replicated", "at-min-isr"):
+        shell.expect("TopicCommand", f"--describe --{selection}-partitions", r"moved.*Isr: 2,1\s")
+    cluster.restart_killed()
+    shell.expect("TopicCommand", "--describe --under-replicated-partitions", "Partition", found=False)
+    shell.jvm.finish()
+    return "passed"
+
+
+def ports():
+    """Each protocol goes to each wrong port of one broker, whose log must name the right one."""
+    log = cluster.directory / "broker-1" / "server.log"
+    check("WrongPortLog" not in log.read_text(), "a client or broker at the right port was logged")
+    port = {"gRPC": PORT, "peer": PORT + 100, "HTTP": PORT + 200, "Kafka": PORT + 300}
+    greetings = {
+        "gRPC": b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "HTTP": b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n",
+        "Kafka": bytes.fromhex("0000000a 0012 0000 00000001 ffff")}
+    mistakes = [pair for pair in itertools.product(greetings, port) if pair[0] != pair[1]]
+    cluster.balsa("topic", "list", "--bootstrap", f"127.0.0.1:{port['peer']}").finish()
+    for client, reached in mistakes:
+        with socket.create_connection(("127.0.0.1", port[reached]), 60) as connection:
+            connection.sendall(greetings[client])
+            warning = f"{client} client at 127.0.0.1 connected to the {reached} port; connect it to 127.0.0.1:{port[client]} "
+            deadline = time.monotonic() + 60
+            while warning not in log.read_text():
+                check(time.monotonic() < deadline, f"the log lacks '{warning}'")
+                time.sleep(0.1)
+    return f"{len(mistakes)} mistakes logged"
+
+
 # Ports the examples to kafka-clients, in this order.
 RENAMES = [
     (r"import dev\.balsa\.client\.BalsaException;\n", ""),
@@ -272,6 +437,8 @@ def examples():
     """The programs of examples/java, with kafka-clients in place of Balsa's client."""
     sources = []
     for example in (ROOT / "examples" / "java").glob("*.java"):
+        if example.stem == "EventSourcedAccount":
+            continue  # Kafka has no conditional append.
         text = example.read_text()
         for pattern, replacement in RENAMES:
             text = re.sub(pattern, replacement, text)
@@ -295,7 +462,7 @@ def examples():
 
 
 def main():
-    parts = {part.__name__: part for part in (clients, verifiable, tools, examples)}
+    parts = {part.__name__: part for part in (clients, verifiable, tools, administration, partitions, ports, examples)}
     names = sys.argv[3:] or list(parts)
     if not set(names) <= set(parts):
         sys.exit(f"error: the parts are {', '.join(parts)}")

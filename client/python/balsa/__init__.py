@@ -3,10 +3,10 @@
 from ._access import Acl, Quota
 from ._admin import Admin, TopicDescription, TransactionDescription
 from ._consumer import Consumer
-from ._errors import BalsaError
+from ._errors import BalsaError, EndOffsetMismatchError
 from ._partitioner import partition_for_key
 from ._producer import Producer
-from ._records import ConsumerRecord, GroupOffsets, ProducerRecord, RecordMetadata, TopicPartition
+from ._records import ConsumerRecord, GroupOffsets, ProducerRecord, Record, RecordMetadata, TopicPartition
 from ._security import Security
 
 __all__ = [
@@ -15,10 +15,12 @@ __all__ = [
     "BalsaError",
     "Consumer",
     "ConsumerRecord",
+    "EndOffsetMismatchError",
     "GroupOffsets",
     "Producer",
     "ProducerRecord",
     "Quota",
+    "Record",
     "RecordMetadata",
     "Security",
     "TopicDescription",

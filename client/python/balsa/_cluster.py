@@ -5,6 +5,7 @@ import time
 from collections.abc import Callable, Collection, Iterable
 from typing import Any, NamedTuple, TypeVar
 
+from ._deadline import expired
 from ._errors import AttemptError, BalsaError, is_refusal, of_partition
 from ._records import TopicPartition
 from ._security import Security
@@ -39,6 +40,7 @@ class Cluster:
         single_address: bool,
         security: Security | None,
         on_update: Callable[[], None] = lambda: None,
+        client_id: str = "",
     ) -> None:
         addresses = bootstrap.split(",") if isinstance(bootstrap, str) else bootstrap
         self._bootstrap = [address.strip() for address in addresses]
@@ -46,9 +48,9 @@ class Cluster:
             raise ValueError(f"bootstrap is {bootstrap!r}; use one or more host:port")
         self.id = ""
         self.last_error: BalsaError | None = None
-        self._single_address = single_address
+        self.single_address = single_address
         self._on_update = on_update
-        self._transport = Transport(security)
+        self._transport = Transport(security, client_id)
         self._lock = threading.Lock()
         self._endpoints = list(self._bootstrap)
         self._current = random.choice(self._bootstrap)
@@ -58,6 +60,7 @@ class Cluster:
         self._first_seen: dict[str, Topic | None] = {}
         self._denials: dict[str, BalsaError] = {}
         self._leaders: dict[TopicPartition, str] = {}
+        self._brokers: dict[int, str] = {}
         self._stale = threading.Event()
         self._closed = threading.Event()
         self._refresher = threading.Thread(target=self._refresh_forever, name="balsa-metadata", daemon=True)
@@ -104,6 +107,10 @@ class Cluster:
             self.request_refresh()
         return leader
 
+    def endpoint(self, broker: int) -> str:
+        """Returns a broker's advertised address, or an empty string."""
+        return self._brokers.get(broker, "")
+
     def partition_failed(self, partition: TopicPartition, error: AttemptError) -> None:
         if error.leader:
             self._leaders[partition] = error.leader
@@ -121,7 +128,7 @@ class Cluster:
         """Sends one request, by default to any broker."""
         if "cluster_id" in request.DESCRIPTOR.fields_by_name:
             request.cluster_id = self.id
-        if self._single_address or not endpoint:
+        if self.single_address or not endpoint:
             endpoint = self._current
         return self._transport.start(endpoint, request, response, timeout, on_done)
 
@@ -141,10 +148,14 @@ class Cluster:
         timeout: float,
         idempotent: bool = True,
         check: Callable[[Response], None] = lambda _: None,
+        partition: TopicPartition | None = None,
     ) -> Response:
-        """Sends a request to any broker, and retries until the timeout. check may raise an AttemptError."""
+        """Sends a request to any broker, and retries until the timeout. check may raise an AttemptError.
+
+        With a partition, the first attempt goes to its leader.
+        """
         deadline = time.monotonic() + timeout
-        endpoint, definite = "", True
+        endpoint, definite = (self.leader(partition) if partition else ""), True
         while True:
             limit = min(deadline - time.monotonic(), _MAX_TIMEOUT)
             if idempotent:
@@ -159,11 +170,17 @@ class Cluster:
                 definite &= error.definitely_not_written
                 if not error.retriable or not (idempotent or definite):
                     raise BalsaError(error.reason, error.message, definite) from None
-                if time.monotonic() + error.backoff >= deadline:
+                if expired(deadline - error.backoff):
                     message = f"no broker completed the request in time; last error: {error.message}"
                     raise BalsaError("TIMEOUT", message, definite) from None
+                if partition:
+                    self.partition_failed(partition, error)
                 endpoint = error.leader
                 self._closed.wait(error.backoff)
+            except BalsaError as error:
+                # Closing the client does not undo an earlier attempt.
+                error.definitely_not_written &= definite
+                raise
 
     def refresh(self, topics: Collection[str], timeout: float, create: bool = False) -> GetMetadataResponse:
         # A request without topics would describe all of them.
@@ -194,7 +211,8 @@ class Cluster:
 
     def _store(self, requested: Collection[str], response: GetMetadataResponse) -> None:
         self.id, self._version = response.cluster_id, response.metadata_version
-        if not self._single_address:
+        self._brokers = {broker.id: broker.endpoint for broker in response.brokers}
+        if not self.single_address:
             advertised = [broker.endpoint for broker in response.brokers if broker.endpoint]
             self._endpoints = list(dict.fromkeys(self._bootstrap + advertised))
         found = {topic.name: topic for topic in response.topics}

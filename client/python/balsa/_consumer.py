@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from ._cluster import Cluster
+from ._deadline import expired
 from ._errors import BalsaError, of_partition
 from ._fetcher import Cursor, Fetcher, OffsetReset
 from ._member import GroupOptions, Member, Membership
@@ -50,7 +51,8 @@ class Consumer:
         heartbeat_interval: seconds between heartbeats, which a background thread sends.
         max_poll_interval: seconds without a poll after which this member leaves its group.
         assignor: "range", "roundrobin" or "sticky"; empty for the group's choice.
-        client_id: shown when the group is described.
+        client_id: names this client in quotas, group descriptions, and the rules and verdicts of a test cluster.
+        client_rack: read from a replica with this broker.rack, even if it is a follower. Ignored with single_address.
     """
 
     def __init__(
@@ -68,6 +70,7 @@ class Consumer:
         max_poll_interval: float = 300.0,
         assignor: str = "",
         client_id: str = "balsa-python",
+        client_rack: str = "",
     ) -> None:
         if auto_offset_reset not in ("earliest", "latest", "none"):
             raise ValueError(f"auto_offset_reset is {auto_offset_reset!r}; use 'earliest', 'latest' or 'none'")
@@ -80,9 +83,9 @@ class Consumer:
         self._auto_commit_interval = auto_commit_interval if group else None
         self._next_auto_commit = time.monotonic() + (auto_commit_interval or 0)
         self._wake = threading.Event()
-        self._cluster = Cluster(bootstrap, single_address, security, self._wake.set)
-        self._fetcher = Fetcher(self._cluster, group or None, auto_offset_reset, level, self._wake.set)
-        self._cursors = self._fetcher.cursors
+        self._cluster = Cluster(bootstrap, single_address, security, self._wake.set, client_id)
+        self._fetcher = Fetcher(self._cluster, group or None, auto_offset_reset, level, client_rack, self._wake.set)
+        self._cursors: Mapping[TopicPartition, Cursor] = self._fetcher.cursors
         self._member: Member | None = None
         # The membership that the cursors reflect, which may be older than the heartbeat thread's.
         self._membership: Membership | None = None
@@ -132,10 +135,11 @@ class Consumer:
             self._check_usable()
             if self._member:
                 self.unsubscribe()
-            for dropped in self._cursors.keys() - wanted:
-                del self._cursors[dropped]
+            for dropped in self._cursors.keys() - set(wanted):
+                self._fetcher.drop(dropped)
             for partition in wanted:
-                self._cursors.setdefault(partition, Cursor(partition))
+                if partition not in self._cursors:
+                    self._fetcher.put(Cursor(partition))
             self._cluster.watch((partition.topic for partition in wanted), replace=True)
 
     def unsubscribe(self) -> None:
@@ -154,8 +158,6 @@ class Consumer:
         """
         with self._exclusive():
             self._check_usable()
-        if max_records < 1:
-            raise ValueError(f"max_records is {max_records}; it must be at least 1")
         return self._poll(time.monotonic() + timeout, max_records, None)
 
     def __iter__(self) -> Iterator[ConsumerRecord]:
@@ -203,7 +205,7 @@ class Consumer:
                 return cursor.position
             self._fetcher.raise_error(cursor)
             self._check_metadata(partition.topic)
-            if time.monotonic() >= deadline:
+            if expired(deadline):
                 raise BalsaError("TIMEOUT", f"the position of {partition} is unknown; check that the partition exists")
             self._wake.wait(_TICK)
 
@@ -267,10 +269,8 @@ class Consumer:
         with self._lock:
             if self._closing and not self._closed and not self._depth:
                 self._closed = True
-                try:
+                with contextlib.closing(self._cluster), contextlib.closing(self._fetcher):
                     self._release()
-                finally:
-                    self._cluster.close()
 
     def _release(self) -> None:
         try:
@@ -279,7 +279,8 @@ class Consumer:
             else:
                 self._remove(list(self._cursors), lost=not self._member.continues(self._membership))
         finally:
-            self._cursors.clear()
+            for partition in list(self._cursors):
+                self._fetcher.drop(partition)
             if self._member:
                 self._member.close()
             self._member = self._membership = None
@@ -289,17 +290,14 @@ class Consumer:
             self._check_outside_callback()
             if self._polling_thread is not None:
                 raise RuntimeError("another call is already polling this consumer; wait for it or close the consumer")
-            # An abandoned iterator has not confirmed its record, even if the application goes on reading.
-            abandoned = self._iterator not in (None, iterator) and self._options.group
-            self._settle(redeliver=bool(abandoned))
-            self._iterator = iterator
-            if self._member is None and not self._cursors and not self._closing:
-                raise RuntimeError("the consumer has no partitions; call subscribe or assign first")
+            self._begin_poll(max_records, iterator)
         try:
             self._polling_thread = threading.get_ident()
             while not self._closing:
                 self._wake.clear()
-                records = self._take(max_records)
+                with self._exclusive():
+                    self._maintain()
+                    records = self._take(max_records)
                 if records or (remaining := deadline - time.monotonic()) <= 0:
                     return records
                 self._wake.wait(min(remaining, _TICK))
@@ -313,27 +311,45 @@ class Consumer:
             self._polling_thread = None
             self._close_if_requested()
 
-    def _take(self, max_records: int) -> list[ConsumerRecord]:
-        with self._exclusive():
-            if self._closing:
-                return []
-            if self._auto_commit_interval is not None and time.monotonic() >= self._next_auto_commit:
-                self._auto_commit()
-            if self._member:
-                self._rebalance(self._member)
-            self._check_metadata()
-            if self._member and not (self._member.in_session and self._member.continues(self._membership)):
-                return []
+    def _begin_poll(self, max_records: int, iterator: object) -> None:
+        """Declares the previous records processed. Never blocks."""
+        if max_records < 1:
+            raise ValueError(f"max_records is {max_records}; it must be at least 1")
+        # An abandoned iterator has not confirmed its record, even if the application goes on reading.
+        abandoned = self._iterator not in (None, iterator) and self._options.group
+        self._settle(redeliver=bool(abandoned))
+        self._iterator = iterator
+        if self._member is None and not self._cursors and not self._closing:
+            raise RuntimeError("the consumer has no partitions; call subscribe or assign first")
+
+    def _maintain(self) -> None:
+        """Commits, rebalances and fetches as needed. May block, but moves no position past a record."""
+        if self._closing:
+            return
+        if self._auto_commit_interval is not None and time.monotonic() >= self._next_auto_commit:
+            self._auto_commit()
+        if self._member:
+            self._rebalance(self._member)
+        self._check_metadata()
+        if self._may_read():
             self._fetcher.advance(manual=self._member is None)
-            return [] if self._closing else self._fetcher.take(max_records)
+
+    def _take(self, max_records: int) -> list[ConsumerRecord]:
+        """Returns fetched records. Never blocks."""
+        return self._fetcher.take(max_records) if self._may_read() else []
+
+    def _may_read(self) -> bool:
+        member = self._member
+        return not self._closing and (member is None or (member.in_session and member.continues(self._membership)))
 
     def _settle(self, redeliver: bool) -> None:
         """Rewinds to the unprocessed records, or else declares them processed."""
-        for old in [cursor for cursor in self._cursors.values() if cursor.unprocessed is not None]:
+        for old in [cursor for cursor in self._fetcher.returned if cursor.unprocessed is not None]:
             if redeliver:
                 new = self._restart(old.partition)
                 new.position, new.reset_offset = old.unprocessed, old.reset_offset
             old.unprocessed = None
+        self._fetcher.returned.clear()
 
     def _check_usable(self) -> None:
         self._check_outside_callback()
@@ -377,7 +393,7 @@ class Consumer:
 
     def _restart(self, partition: TopicPartition) -> Cursor:
         old = self._cursor(partition)
-        self._cursors[old.partition] = Cursor(old.partition, old.topic_id, paused=old.paused)
+        self._fetcher.put(Cursor(old.partition, old.topic_id, paused=old.paused, replica=old.replica))
         return self._cursors[old.partition]
 
     def _rebalance(self, member: Member) -> None:
@@ -395,7 +411,7 @@ class Consumer:
         member.release(latest)
         added = sorted(latest.assignment.keys() - self._cursors.keys())
         for partition in added:
-            self._cursors[partition] = Cursor(partition, latest.assignment[partition])
+            self._fetcher.put(Cursor(partition, latest.assignment[partition]))
         if added:
             self._call(self._on_assign, added)
 
@@ -414,7 +430,7 @@ class Consumer:
                 self._auto_commit()
         finally:
             for partition in partitions:
-                del self._cursors[partition]
+                self._fetcher.drop(partition)
 
     def _call(self, callback: RebalanceCallback, partitions: list[TopicPartition]) -> None:
         self._in_callback = True

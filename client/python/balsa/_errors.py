@@ -25,6 +25,7 @@ _RETRIABLE = _UNKNOWN_OUTCOME | {
     "NOT_COORDINATOR",
     "UNSTABLE_OFFSET",
     "AUTHENTICATION_UNAVAILABLE",
+    "FETCH_SESSION_NOT_FOUND",
     # retriable: end
 }
 # This entry of google.rpc.ErrorInfo.metadata as protobuf encodes it, which saves a dependency on those messages.
@@ -58,6 +59,20 @@ class BalsaError(Exception):
     def __str__(self) -> str:
         outcome = "" if self.definitely_not_written else "; the outcome is unknown"
         return f"{self.message} ({self.reason}{outcome})"
+
+
+class EndOffsetMismatchError(BalsaError):
+    """The partition did not end where an append expected it to. No attempt of that append was or will be written.
+
+    Attributes:
+        end_offset: the partition's actual end offset.
+    """
+
+    def __init__(self, message: str, end_offset: int) -> None:
+        super().__init__("END_OFFSET_MISMATCH", message)
+        # Copying and pickling pass these to the constructor.
+        self.args = (message, end_offset)
+        self.end_offset = end_offset
 
 
 class AttemptError(BalsaError):

@@ -1,3 +1,4 @@
+import contextlib
 import itertools
 import logging
 import time
@@ -5,10 +6,11 @@ from collections import defaultdict, deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal, NamedTuple, TypeVar
 
 from ._cluster import REQUEST_TIMEOUT, Cluster
 from ._errors import AttemptError, BalsaError, of_partition
+from ._fetch_session import MAX_SESSION_PARTITIONS, FetchSession, Route
 from ._records import ConsumerRecord, TopicPartition, decode, target
 from ._transport import Call
 from .v1 import common_pb2, fetch_pb2, offset_pb2
@@ -19,6 +21,18 @@ log = logging.getLogger("balsa")
 
 _MAX_PARTITIONS = 1_000
 _MAX_WAIT_MS = 500
+_CLOSE_TIMEOUT = 0.5
+# The leader is asked again after this time, since the placement may have changed.
+_FOLLOWER_SECONDS = 300.0
+# The leader may keep naming a follower that this client cannot use, so requests omit the rack for this time.
+_LEADER_ONLY_SECONDS = 30.0
+
+
+class _Replica(NamedTuple):
+    """A temporary choice of the follower at this address, or of the leader if it is empty."""
+
+    follower: str
+    until: float
 
 
 @dataclass(eq=False)
@@ -45,6 +59,7 @@ class Cursor:
     error: BalsaError | None = None
     # Partitions with a lower rank come first in a fetch, so that each gets its share of a full response.
     rank: int = 0
+    replica: _Replica | None = None
 
 
 @dataclass(eq=False)
@@ -52,6 +67,7 @@ class _Request:
     call: Call[Any]
     cursors: list[Cursor]
     handle: Callable[[Any], None]
+    fail: Callable[[AttemptError], None]
     leader: str
 
 
@@ -64,9 +80,16 @@ class Fetcher:
         group: str | None,
         auto_reset: OffsetReset,
         isolation: "common_pb2.IsolationLevel",
+        rack: str,
         on_response: Callable[[], None],
     ) -> None:
         self.cursors: dict[TopicPartition, Cursor] = {}
+        # The cursors that may have unprocessed records.
+        self.returned: set[Cursor] = set()
+        # The cursors outside the sessions. The others only wait for records, so polls do not visit them.
+        self._active: dict[TopicPartition, Cursor] = {}
+        self._sessions: dict[Route, FetchSession] = {}
+        self._rack = "" if cluster.single_address else rack
         self._cluster = cluster
         self._group = group
         self._auto_reset = auto_reset
@@ -75,8 +98,43 @@ class Fetcher:
         self._requests: list[_Request] = []
         self._ranks = itertools.count(1)
 
+    def put(self, cursor: Cursor) -> None:
+        """Adds or replaces the cursor of a partition."""
+        self._detach(cursor.partition)
+        self.cursors[cursor.partition] = self._active[cursor.partition] = cursor
+
+    def drop(self, partition: TopicPartition) -> None:
+        self._detach(partition)
+        self._active.pop(partition, None)
+        del self.cursors[partition]
+
+    def close(self) -> None:
+        """Tells the brokers to drop the sessions. They also evict unused ones, so failures do not matter."""
+        calls = []
+        for route, session in self._sessions.items():
+            if session.id:
+                closing = fetch_pb2.FetchSession(id=session.id, epoch=-1)
+                request = fetch_pb2.FetchRequest(session=closing, no_forward=True, isolation_level=self._isolation)
+                calls.append(self._cluster.start(request, fetch_pb2.FetchResponse, route.endpoint, _CLOSE_TIMEOUT))
+        for call in calls:
+            with contextlib.suppress(AttemptError):
+                call.result()
+
     def advance(self, manual: bool) -> None:
         """Handles the responses that have arrived, and sends the next requests."""
+        try:
+            self._advance(manual)
+        except BaseException:
+            # A KeyboardInterrupt can leave a session half updated. Starting over from the positions is always safe.
+            self._requests.clear()
+            for session in self._sessions.values():
+                session.reset()
+            for cursor in self.cursors.values():
+                cursor.busy = False
+            self._active = dict(self.cursors)
+            raise
+
+    def _advance(self, manual: bool) -> None:
         for request in [request for request in self._requests if request.call.done()]:
             self._requests.remove(request)
             for cursor in request.cursors:
@@ -84,12 +142,11 @@ class Fetcher:
             try:
                 request.handle(self._cluster.finish(request.call))
             except AttemptError as error:
-                for cursor in request.cursors:
-                    self._failed(cursor, error)
+                request.fail(error)
         now = time.monotonic()
         idle = [
             cursor
-            for cursor in list(self.cursors.values())
+            for cursor in list(self._active.values())
             if self._matches_metadata(cursor, manual) and not (cursor.busy or cursor.error or cursor.retry_at > now)
         ]
         self._find_positions([cursor for cursor in idle if cursor.position is None])
@@ -98,13 +155,14 @@ class Fetcher:
     def take(self, limit: int) -> list[ConsumerRecord]:
         """Returns buffered records and advances the positions. Raises a partition's error before it moves any."""
         records: list[ConsumerRecord] = []
-        active = [cursor for cursor in self.cursors.values() if not cursor.paused]
+        active = [cursor for cursor in self._active.values() if not cursor.paused]
         for cursor in active:
             if cursor.error:
                 self.raise_error(cursor)
         for cursor in sorted((cursor for cursor in active if cursor.buffer), key=lambda cursor: cursor.rank):
             while cursor.buffer and len(records) < limit:
                 if cursor.unprocessed is None:
+                    self.returned.add(cursor)
                     cursor.unprocessed = cursor.buffer[0].offset
                 records.append(decode(cursor.partition, cursor.buffer.popleft()))
                 cursor.position = records[-1].offset + 1 if cursor.buffer else cursor.next_offset
@@ -116,6 +174,13 @@ class Fetcher:
             cursor.retry_at = time.monotonic() + 0.1
             raise BalsaError(error.reason, f"{cursor.partition}: {error.message}")
 
+    def _detach(self, partition: TopicPartition) -> None:
+        if old := self.cursors.get(partition):
+            self.returned.discard(old)
+        for session in self._sessions.values():
+            if partition in session.members:
+                session.remove(partition)
+
     def _matches_metadata(self, cursor: Cursor, manual: bool) -> bool:
         topic = self._cluster.topic(cursor.partition.topic)
         if topic is None or not self._cluster.has(cursor.partition):
@@ -125,7 +190,7 @@ class Fetcher:
             cursor.topic_id = topic.id
         elif cursor.topic_id != topic.id and manual:
             log.warning("Topic %s was deleted and created again; discarding the position", cursor.partition.topic)
-            self.cursors[cursor.partition] = Cursor(cursor.partition, topic.id, paused=cursor.paused)
+            self.put(Cursor(cursor.partition, topic.id, paused=cursor.paused))
         elif cursor.topic_id != topic.id:
             # Either the metadata is outdated, or the coordinator is about to change the assignment.
             self._cluster.request_refresh()
@@ -181,47 +246,105 @@ class Fetcher:
             else:
                 cursor.position = cursor.reset_offset = listed.offset
 
-    def _fetch(self, cursors: list[Cursor]) -> None:
-        if not cursors:
-            return
-        # One fetch per leader, sent when its buffers are empty, so that a long poll never leaves out a busy partition.
-        occupied = {request.leader for request in self._requests}
-        occupied.update(
-            self._cluster.leader(cursor.partition)
-            for cursor in self.cursors.values()
-            if cursor.buffer and not cursor.paused
-        )
-        for leader, group in self._by_leader(sorted(cursors, key=lambda cursor: cursor.rank)).items():
-            if leader not in occupied:
-                partitions = [
-                    fetch_pb2.FetchPartition(
-                        target=target(cursor.partition), topic_id=cursor.topic_id, offset=cursor.position
-                    )
-                    for cursor in group
-                ]
-                request = fetch_pb2.FetchRequest(
-                    partitions=partitions, max_wait_ms=_MAX_WAIT_MS, isolation_level=self._isolation
-                )
-                self._start(request, fetch_pb2.FetchResponse, group, self._on_fetched, leader)
+    def _route(self, cursor: Cursor) -> Route:
+        if cursor.replica and cursor.replica.until <= time.monotonic():
+            cursor.replica = None
+        if cursor.replica and cursor.replica.follower:
+            return Route(cursor.replica.follower, self._rack)
+        return Route(self._cluster.leader(cursor.partition), "" if cursor.replica else self._rack)
 
-    def _on_fetched(self, cursors: list[Cursor], response: fetch_pb2.FetchResponse) -> None:
-        for cursor, result in zip(cursors, response.partitions, strict=True):
+    def _fetch(self, cursors: list[Cursor]) -> None:
+        due: dict[Route, list[Cursor]] = {route: [] for route, session in self._sessions.items() if session.members}
+        for cursor in sorted(cursors, key=lambda cursor: cursor.rank):
+            due.setdefault(self._route(cursor), []).append(cursor)
+        if not due:
+            return
+        # One fetch per route, sent when its buffers are empty, so that a long poll never leaves out a busy partition.
+        buffered = {self._route(cursor) for cursor in self._active.values() if cursor.buffer and not cursor.paused}
+        listing = {request.leader for request in self._requests}
+        for route, group in due.items():
+            session = self._sessions.setdefault(route, FetchSession(route))
+            if route.endpoint and not (session.waiting or route in buffered or route.endpoint in listing):
+                self._send(session, group)
+
+    def _send(self, session: FetchSession, due: list[Cursor]) -> None:
+        added = due[:_MAX_PARTITIONS]
+        if len(session.members) + len(added) > MAX_SESSION_PARTITIONS:
+            self._reset(session)
+        growing = session.epoch > 0 and len(added) < len(due)
+        request = fetch_pb2.FetchRequest(max_wait_ms=0 if growing else _MAX_WAIT_MS, isolation_level=self._isolation)
+        for cursor in added:
+            request.partitions.add(target=target(cursor.partition), topic_id=cursor.topic_id, offset=cursor.position)
+            del self._active[cursor.partition]
+        header = session.begin([cursor.partition for cursor in added])
+        # Forwarded requests cannot have a session.
+        if not self._cluster.single_address:
+            request.no_forward = True
+            request.session.SetInParent()
+            request.session.MergeFrom(header)
+        endpoint, request.rack = session.route
+        if request.rack:
+            request.consistency = fetch_pb2.FETCH_CONSISTENCY_FOLLOWER
+        call = self._cluster.start(request, fetch_pb2.FetchResponse, endpoint, REQUEST_TIMEOUT, self._on_response)
+        handle, fail = partial(self._on_fetched, session), partial(self._on_fetch_failed, session)
+        self._requests.append(_Request(call, [], handle, fail, ""))
+
+    def _reset(self, session: FetchSession) -> None:
+        for partition in session.reset():
+            self._active[partition] = self.cursors[partition]
+
+    def _on_fetched(self, session: FetchSession, response: fetch_pb2.FetchResponse) -> None:
+        changed = []
+        for result in response.partitions:
+            partition = TopicPartition(result.target.topic, result.target.partition)
+            if partition in session.members and self._apply(session.route, self.cursors[partition], result):
+                changed.append(self.cursors[partition])
+        for cursor in changed:
             cursor.rank = next(self._ranks)
-            if not result.HasField("error"):
-                cursor.buffer.extend(result.data.records.records)
-                # Brokers without transactions send no next_offset.
-                after_records = cursor.buffer[-1].offset + 1 if cursor.buffer else cursor.position or 0
-                cursor.next_offset = max(after_records, result.data.next_offset)
-                if not cursor.buffer:
-                    cursor.position = cursor.next_offset
-            elif result.error.reason == "OFFSET_OUT_OF_RANGE" and self._auto_reset != "none":
-                log.warning("Resetting %s to %s: %s", cursor.partition, self._auto_reset, result.error.message)
-                cursor.position, cursor.reset = None, self._auto_reset
-            else:
-                self._failed(cursor, of_partition(result.error))
-        for cursor in cursors:
-            if cursor.buffer:
-                cursor.rank = next(self._ranks)
+            session.remove(cursor.partition)
+            self._active[cursor.partition] = cursor
+        session.accept(response.session_id)
+        if not response.session_id:
+            self._reset(session)
+
+    def _apply(self, route: Route, cursor: Cursor, result: fetch_pb2.FetchedPartition) -> bool:
+        """Returns False if the partition goes on waiting at the same broker and offset."""
+        cursor.rank = next(self._ranks)
+        if result.HasField("error"):
+            self._rejected(route, cursor, of_partition(result.error))
+        elif result.data.HasField("preferred_read_replica"):
+            follower = self._cluster.endpoint(result.data.preferred_read_replica)
+            self._choose(cursor, "" if follower == route.endpoint else follower)
+        elif records := result.data.records.records:
+            # Brokers without transactions send no next_offset.
+            cursor.next_offset = max(records[-1].offset + 1, result.data.next_offset)
+            cursor.buffer.extend(records)
+        elif result.data.next_offset > (cursor.position or 0):
+            cursor.position = result.data.next_offset
+        else:
+            return False
+        return True
+
+    def _on_fetch_failed(self, session: FetchSession, error: AttemptError) -> None:
+        # An eviction says nothing about the partitions, so the full request follows at once.
+        if error.reason != "FETCH_SESSION_NOT_FOUND" or not session.epoch:
+            for partition in session.members:
+                self._rejected(session.route, self.cursors[partition], error)
+        self._reset(session)
+
+    def _rejected(self, route: Route, cursor: Cursor, error: AttemptError) -> None:
+        if route.rack and (cursor.replica or not error.retriable):
+            # Only a leader's error may reset or fail the partition. Older brokers also reject follower reads.
+            self._choose(cursor, "")
+        elif error.reason == "OFFSET_OUT_OF_RANGE" and self._auto_reset != "none":
+            log.warning("Resetting %s to %s: %s", cursor.partition, self._auto_reset, error.message)
+            cursor.position, cursor.reset = None, self._auto_reset
+        else:
+            self._failed(cursor, error)
+
+    def _choose(self, cursor: Cursor, follower: str) -> None:
+        seconds = _FOLLOWER_SECONDS if follower else _LEADER_ONLY_SECONDS
+        cursor.replica = _Replica(follower, time.monotonic() + seconds)
 
     def _failed(self, cursor: Cursor, error: AttemptError) -> None:
         self._cluster.partition_failed(cursor.partition, error)
@@ -244,7 +367,11 @@ class Fetcher:
         handle: Callable[[list[Cursor], Response], None],
         leader: str = "",
     ) -> None:
+        def fail(error: AttemptError) -> None:
+            for cursor in cursors:
+                self._failed(cursor, error)
+
         call = self._cluster.start(request, response, leader, REQUEST_TIMEOUT, self._on_response)
         for cursor in cursors:
             cursor.busy = True
-        self._requests.append(_Request(call, cursors, partial(handle, cursors), leader))
+        self._requests.append(_Request(call, cursors, partial(handle, cursors), fail, leader))

@@ -4,16 +4,20 @@ import logging
 import random
 import threading
 import time
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import Future
+from functools import partial
 
+from ._appender import Appender
 from ._cluster import REQUEST_TIMEOUT, Cluster
+from ._deadline import expired
 from ._errors import BalsaError, of_partition
 from ._partitioner import partition_for_key
 from ._records import (
     GroupOffsets,
     Header,
     ProducerRecord,
+    Record,
     RecordMetadata,
     TopicPartition,
     encode,
@@ -24,20 +28,20 @@ from ._security import Security
 from ._send_queue import Pending
 from ._sender import Sender
 from ._transactions import Transactions
-from .v1.common_pb2 import Record
+from .v1 import common_pb2
 from .v1.topic_pb2 import GetTopicRequest, GetTopicResponse
 from .v1.transaction_pb2 import TransactionOffsets, WriteTransactionRequest, WriteTransactionResponse
 
 log = logging.getLogger("balsa")
 
 # The upper bound of the broker option message.max.bytes.
-_MAX_RECORD_BYTES = 8 << 20
+_MAX_RECORD_BYTES = 64 << 20
 # Charged per record for its future and bookkeeping, so that empty records also fill the buffer.
 _RECORD_OVERHEAD = 256
 
 
-def _encode(record: ProducerRecord) -> Record:
-    if (record.partition or 0) < 0 or record.timestamp_ms < 0:
+def _encode(record: ProducerRecord | Record, partition: int | None) -> common_pb2.Record:
+    if (partition or 0) < 0 or record.timestamp_ms < 0:
         raise ValueError("partition and timestamp_ms must not be negative")
     return encode(record.key, record.value, record.headers, record.timestamp_ms)
 
@@ -56,6 +60,7 @@ class Producer:
         delivery_timeout: seconds from the creation of a batch until its records fail with TIMEOUT.
         transactional_id: enables transactions. Keep it across restarts: a new producer fences the old one.
         transaction_timeout: seconds from the first write of a transaction until the coordinator aborts it.
+        client_id: names this client in quotas, and in the rules and verdicts of a test cluster.
     """
 
     def __init__(
@@ -71,6 +76,7 @@ class Producer:
         delivery_timeout: float = 120.0,
         transactional_id: str | None = None,
         transaction_timeout: float = 60.0,
+        client_id: str = "balsa-python",
     ) -> None:
         if not 0.001 <= transaction_timeout < 2**31 / 1000:
             raise ValueError(f"transaction_timeout is {transaction_timeout}; it must be from 1 ms to 24 days")
@@ -83,7 +89,7 @@ class Producer:
         self._sticky: dict[str, tuple[int, int]] = {}
         self._batch_size = batch_size
         wake = threading.Event()
-        self._cluster = Cluster(bootstrap, single_address, security, wake.set)
+        self._cluster = Cluster(bootstrap, single_address, security, wake.set, client_id)
         self._sender = Sender(
             self._cluster,
             wake,
@@ -92,6 +98,7 @@ class Producer:
             buffer_size=buffer_size,
             delivery_timeout=delivery_timeout,
         )
+        self._appender = Appender(self._cluster)
         self._transactions = None
         if transactional_id is not None:
             self._transactions = Transactions(self._cluster, self._sender, transactional_id, transaction_timeout)
@@ -116,30 +123,32 @@ class Producer:
         Raises BalsaError if the record was not buffered, for example with UNKNOWN_TOPIC or BUFFER_FULL. With a
         transactional_id, a transaction must be open, and any record that fails keeps it from committing.
         """
-        now_ms = time.time_ns() // 1_000_000
-        source = ProducerRecord(topic, value, key, partition, headers, now_ms if timestamp_ms is None else timestamp_ms)
-        if self._transactions is None:
-            return self._send(source)
-        with self._transactions.writing("send"):
-            return self._send(source)
+        with self._writing():
+            pending = self._pending(value, key, partition, headers, timestamp_ms)
+            for wait in self._buffer(topic, key, partition, pending, time.monotonic(), blocking=True):
+                wait()
+            return pending.future
 
-    def _send(self, source: ProducerRecord) -> Future[RecordMetadata]:
-        topic, key, partition, record = source.topic, source.key, source.partition, _encode(source)
-        size = record.ByteSize() + _RECORD_OVERHEAD
-        if size > self._max_record:
-            message = f"the record takes {size} bytes, more than buffer_size or the protocol's limit of 8 MiB"
-            raise BalsaError("RECORD_TOO_LARGE", message)
-        deadline = time.monotonic() + self._max_block
-        partitions = self._await_partitions(topic, partition or 0, deadline)
-        if partition is None and key is not None:
-            partition = partition_for_key(key, partitions)
-        elif partition is None:
-            partition = self._next_sticky(topic, partitions, size)
-        future: Future[RecordMetadata] = Future()
-        future.set_running_or_notify_cancel()
-        pending = Pending(record, size, future)
-        self._sender.append(TopicPartition(topic, partition), pending, deadline - time.monotonic())
-        return future
+    def append(
+        self, topic: str, partition: int, records: Iterable[Record], *, expected_end_offset: int, timeout: float = 60.0
+    ) -> int:
+        """Writes one atomic batch if the partition ends at expected_end_offset, and returns the new end offset.
+
+        Otherwise raises EndOffsetMismatchError. Retries never duplicate the batch. After an error whose outcome is
+        unknown, the batch may still arrive: repeat the call, and after a mismatch, read from expected_end_offset. The
+        batch is not ordered with the records that send has buffered. Not available with a transactional_id.
+        """
+        self._check_not_in_callback("append")
+        if self._transactions:
+            raise BalsaError("ILLEGAL_STATE", "append is not transactional; use a producer without a transactional_id")
+        batch = common_pb2.RecordList(records=[_encode(record, partition) for record in records])
+        if not batch.records or expected_end_offset < 0:
+            raise ValueError("append needs at least one record, and an expected_end_offset that is not negative")
+        if batch.ByteSize() > _MAX_RECORD_BYTES:
+            raise BalsaError("RECORD_TOO_LARGE", "the batch exceeds 64 MiB; append fewer records")
+        deadline = time.monotonic() + timeout
+        self._await_partitions(topic, partition, deadline)
+        return self._appender.append(TopicPartition(topic, partition), batch, expected_end_offset, deadline)
 
     def flush(self, timeout: float | None = None) -> None:
         """Waits until the futures of all earlier records are complete, whether or not they succeeded."""
@@ -180,11 +189,10 @@ class Producer:
         transactions.begin()
         try:
             yield
-            transactions.commit(timeout)
         except BaseException:
-            if transactions.is_open:
-                transactions.abort(timeout)
+            transactions.abort_if_open(timeout)
             raise
+        transactions.commit_or_abort(timeout)
 
     def write_transaction(
         self,
@@ -209,7 +217,7 @@ class Producer:
         indexes: dict[TopicPartition, int] = {}
         places = []
         for record in records:
-            encoded, number = _encode(record), record.partition
+            encoded, number = _encode(record, record.partition), record.partition
             partitions = self._await_partitions(record.topic, number or 0, deadline)
             if number is None:
                 number = sequence % partitions if record.key is None else partition_for_key(record.key, partitions)
@@ -230,7 +238,7 @@ class Producer:
                 )
             )
         if request.ByteSize() > _MAX_RECORD_BYTES:
-            raise BalsaError("RECORD_TOO_LARGE", "the request exceeds 8 MiB; use init_transactions and send instead")
+            raise BalsaError("RECORD_TOO_LARGE", "the request exceeds 64 MiB; use init_transactions and send instead")
         writes = self._cluster.request(request, WriteTransactionResponse, deadline - time.monotonic()).writes
         return [RecordMetadata(*place, writes[indexes[place]].base_offset + delta) for place, delta in places]
 
@@ -240,8 +248,9 @@ class Producer:
         Records that remain after the timeout fail.
         """
         self._check_not_in_callback("close")
-        atexit.unregister(self.close)
         with contextlib.ExitStack() as cleanup:
+            # Last, so that the interpreter's exit waits for a close on a daemon thread.
+            cleanup.callback(atexit.unregister, self.close)
             cleanup.callback(self._cluster.close)
             # The records of a transaction that did not commit are not worth waiting for.
             cleanup.callback(self._sender.close, 0 if self._transactions else timeout)
@@ -256,6 +265,41 @@ class Producer:
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _writing(self) -> contextlib.AbstractContextManager[object]:
+        return self._transactions.writing("send") if self._transactions else contextlib.nullcontext()
+
+    def _pending(
+        self,
+        value: bytes | None,
+        key: bytes | None,
+        partition: int | None,
+        headers: Sequence[Header],
+        timestamp_ms: int | None,
+    ) -> Pending:
+        timestamp_ms = time.time_ns() // 1_000_000 if timestamp_ms is None else timestamp_ms
+        record = _encode(Record(value, key, headers, timestamp_ms), partition)
+        size = record.ByteSize() + _RECORD_OVERHEAD
+        if size > self._max_record:
+            message = f"the record takes {size} bytes, more than buffer_size or the protocol's limit of 64 MiB"
+            raise BalsaError("RECORD_TOO_LARGE", message)
+        future: Future[RecordMetadata] = Future()
+        future.set_running_or_notify_cancel()
+        return Pending(record, size, future)
+
+    def _buffer(
+        self, name: str, key: bytes | None, partition: int | None, pending: Pending, started: float, blocking: bool
+    ) -> Iterator[Callable[[], object]]:
+        """Yields the waits that the caller must run, and buffers the record after the last of them."""
+        deadline = started + self._max_block
+        while (topic := self._cluster.topic(name)) is None or (partition or 0) >= topic.partitions:
+            yield partial(self._await_partitions, name, partition or 0, deadline)
+        if partition is None and key is not None:
+            partition = partition_for_key(key, topic.partitions)
+        elif partition is None:
+            partition = self._next_sticky(name, topic.partitions, pending.size)
+        while not self._sender.offer(TopicPartition(name, partition), pending, blocking):
+            yield partial(self._sender.await_room, pending.size, deadline)
 
     def _transactional(self, method: str) -> Transactions:
         self._check_not_in_callback(method)
@@ -278,7 +322,7 @@ class Producer:
         attempts = 0
         while (topic := self._cluster.topic(name)) is None or needed >= topic.partitions:
             remaining = max(deadline - time.monotonic(), 0.1)
-            if attempts and time.monotonic() >= deadline:
+            if attempts and expired(deadline):
                 raise BalsaError("TIMEOUT", f"no broker described {name} within max_block; check the cluster's health")
             time.sleep(0.05 if attempts else 0)
             attempts += 1

@@ -31,6 +31,16 @@ class ProducerRecord:
 
 
 @dataclass(frozen=True, slots=True)
+class Record:
+    """A record for Producer.append. A timestamp_ms of 0 means the broker's time."""
+
+    value: bytes | None
+    key: bytes | None = None
+    headers: Sequence[Header] = ()
+    timestamp_ms: int = 0
+
+
+@dataclass(frozen=True, slots=True)
 class GroupOffsets:
     """The offsets that a transaction commits for a group. A member gets them from Consumer.group_offsets.
 

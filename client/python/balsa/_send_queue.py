@@ -10,7 +10,7 @@ from ._records import RecordMetadata, TopicPartition, target
 from .v1.common_pb2 import Record, RecordList, TransactionalProducer
 from .v1.produce_pb2 import PartitionWrite, ProducerSequence
 
-_MAX_EPOCH = 32_767
+MAX_EPOCH = 32_767
 _SEQUENCES = 1 << 31
 _CAUSED_BY_ONE_RECORD = {"RECORD_TOO_LARGE", "INVALID_RECORD", "INVALID_TIMESTAMP"}
 _SEQUENCE_ERRORS = {"UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE"}
@@ -100,7 +100,7 @@ class SendQueue:
 
     @property
     def epochs_exhausted(self) -> bool:
-        return self._epoch > _MAX_EPOCH
+        return self._epoch > MAX_EPOCH
 
     def use_producer_id(self, producer_id: int) -> None:
         self.producer_id, self._epoch, self._sequence = producer_id, 0, 0

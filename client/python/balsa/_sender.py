@@ -1,9 +1,12 @@
 import logging
+import math
 import threading
 import time
 from collections import defaultdict
+from collections.abc import Callable
 
 from ._cluster import REQUEST_TIMEOUT, Cluster
+from ._deadline import wait_until
 from ._errors import AttemptError, BalsaError, of_partition
 from ._records import RecordMetadata, TopicPartition
 from ._send_queue import Batch, Pending, SendQueue, Transaction
@@ -16,11 +19,6 @@ _MAX_REQUEST_BYTES = 1 << 20
 _MAX_REQUEST_WRITES = 1_000
 _MAX_REQUESTS_IN_FLIGHT = 32
 _TICK = 0.1
-
-
-def bounded(timeout: float | None) -> float | None:
-    """Converts a timeout that a lock would reject as too large."""
-    return None if timeout is None or timeout >= threading.TIMEOUT_MAX else timeout
 
 
 class Sender:
@@ -69,37 +67,37 @@ class Sender:
             self._transaction = transaction
             self._queues.clear()
 
-    def append(self, partition: TopicPartition, pending: Pending, timeout: float) -> None:
-        with self._changed:
-            if self._free < pending.size and not self.in_callback:
-                self._waiters += 1
-                self._wake.set()
-                try:
-                    self._changed.wait_for(lambda: self._free >= pending.size or not self._accepting, bounded(timeout))
-                finally:
-                    self._waiters -= 1
-            if not self._accepting:
-                raise BalsaError("CLOSED", "the producer is closed; create a new one")
-            if self._free < pending.size:
-                raise BalsaError("BUFFER_FULL", "the buffer is full; send more slowly, or raise buffer_size")
+    def offer(self, partition: TopicPartition, pending: Pending, blocking: bool) -> bool:
+        """Returns False if the buffer has no room or, unless blocking, if another thread is using it."""
+        if not self._changed.acquire(blocking):
+            return False
+        try:
+            if not self._accepting or self._free < pending.size:
+                return False
             self._free -= pending.size
             if partition not in self._queues:
                 self._queues[partition] = SendQueue(partition, self._transaction)
             is_new = self._queues[partition].append(pending, self._batch_size)
+        finally:
+            self._changed.release()
         if is_new:
             self._wake.set()
+        return True
+
+    def await_room(self, size: int, deadline: float) -> None:
+        with self._changed:
+            if self._free < size and not self.in_callback:
+                self._hurry_until(lambda: self._free >= size or not self._accepting, deadline)
+            if not self._accepting:
+                raise BalsaError("CLOSED", "the producer is closed; create a new one")
+            if self._free < size:
+                raise BalsaError("BUFFER_FULL", "the buffer is full; send more slowly, or raise buffer_size")
 
     def flush(self, timeout: float | None) -> bool:
+        deadline = math.inf if timeout is None else time.monotonic() + timeout
         with self._changed:
             goals = [(queue, queue.appended) for queue in self._queues.values()]
-            self._waiters += 1
-            self._wake.set()
-            try:
-                return self._changed.wait_for(
-                    lambda: all(queue.completed >= goal for queue, goal in goals), bounded(timeout)
-                )
-            finally:
-                self._waiters -= 1
+            return self._hurry_until(lambda: all(queue.completed >= goal for queue, goal in goals), deadline)
 
     def close(self, timeout: float | None) -> None:
         with self._changed:
@@ -111,6 +109,15 @@ class Sender:
             self._aborted = True
             self._wake.set()
             self._thread.join()
+
+    def _hurry_until(self, predicate: Callable[[], bool], deadline: float) -> bool:
+        """Waits, and meanwhile has batches sent without their linger."""
+        self._waiters += 1
+        self._wake.set()
+        try:
+            return wait_until(self._changed, predicate, deadline)
+        finally:
+            self._waiters -= 1
 
     def _run(self) -> None:
         try:

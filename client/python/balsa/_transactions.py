@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from enum import Enum
 
 from ._cluster import Cluster
+from ._deadline import wait_until
 from ._errors import BalsaError
 from ._records import MAX_COMMIT_OFFSETS, GroupOffsets, offset_commits
 from ._send_queue import Transaction
-from ._sender import Sender, bounded
+from ._sender import Sender
 from .v1 import transaction_pb2 as pb
 from .v1.common_pb2 import TransactionalProducer
 from .v1.offset_pb2 import CommitOffsetsRequest, CommitOffsetsResponse
@@ -39,7 +40,7 @@ class Transactions:
         )
         # Held during init, commit and abort.
         self._control = threading.Lock()
-        # Guards the fields below.
+        # Guards the fields below. Event loops take it, so its holder must not block.
         self._changed = threading.Condition()
         self._state = _State.NEW
         self._current = Transaction(TransactionalProducer())
@@ -72,7 +73,6 @@ class Transactions:
     def begin(self) -> None:
         with self._changed:
             self._require("begin_transaction", _State.READY)
-            self._sender.begin(self._current)
             self._state = _State.OPEN
 
     @contextlib.contextmanager
@@ -148,6 +148,17 @@ class Transactions:
                     raise BalsaError("TIMEOUT", f"{error.message}; call abort_transaction again", False) from None
                 raise self._current.fail(error, fatal=True) from None
 
+    def commit_or_abort(self, timeout: float) -> None:
+        try:
+            self.commit(timeout)
+        except BaseException:
+            self.abort_if_open(timeout)
+            raise
+
+    def abort_if_open(self, timeout: float) -> None:
+        if self.is_open:
+            self.abort(timeout)
+
     def _enter(self, method: str, ending: _State) -> bool:
         """Changes the state. Returns whether the call repeats one whose outcome is unknown."""
         with self._changed:
@@ -164,7 +175,7 @@ class Transactions:
     def _drain(self, deadline: float) -> bool:
         """Waits until every write of the transaction has completed."""
         with self._changed:
-            if not self._changed.wait_for(lambda: self._writers == 0, bounded(deadline - time.monotonic())):
+            if not wait_until(self._changed, lambda: self._writers == 0, deadline):
                 return False
         return self._sender.flush(deadline - time.monotonic())
 
@@ -174,6 +185,8 @@ class Transactions:
         self._advance(response.producer_id, response.producer_epoch)
 
     def _advance(self, producer_id: int, epoch: int) -> None:
+        producer = TransactionalProducer(transactional_id=self.id, producer_id=producer_id, producer_epoch=epoch)
+        transaction = Transaction(producer)
+        self._sender.begin(transaction)
         with self._changed:
-            producer = TransactionalProducer(transactional_id=self.id, producer_id=producer_id, producer_epoch=epoch)
-            self._current, self._state = Transaction(producer), _State.READY
+            self._current, self._state = transaction, _State.READY

@@ -1,6 +1,6 @@
 import { AclOperationType, AclPatternType, AclPermissionType, AclResourceType } from './gen/balsa/v1/security_pb.js';
 import type { AclEntry } from './gen/balsa/v1/security_pb.js';
-import { oneOf } from './options.js';
+import { checkTypes, oneOf } from './options.js';
 
 type Name<Enum> = Exclude<keyof Enum, 'UNSPECIFIED' | number>;
 
@@ -27,6 +27,19 @@ export interface Quota {
 }
 
 export function aclToWire(acl: Acl) {
+  checkTypes(
+    acl,
+    {
+      principal: 'string',
+      operation: 'string',
+      resourceType: 'string',
+      resourceName: 'string',
+      patternType: 'string',
+      permission: 'string',
+      host: 'string',
+    },
+    'a field of an ACL',
+  );
   const { principal, host = '*', resourceName = '' } = acl;
   // In a request to delete, an empty field would match every ACL.
   if (!principal || !host || (!resourceName && acl.resourceType !== 'CLUSTER')) {

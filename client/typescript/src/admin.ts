@@ -1,5 +1,6 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { aclFromWire, aclToWire, type Acl, type Quota } from './access.js';
+import type { Cancellable } from './cancellation.js';
 import { Cluster } from './cluster.js';
 import { amend, BalsaError, hasReason } from './errors.js';
 import { FetchService } from './gen/balsa/v1/fetch_pb.js';
@@ -13,6 +14,8 @@ import { TransactionService, TransactionState } from './gen/balsa/v1/transaction
 import type { TransactionDescription as WireTransaction } from './gen/balsa/v1/transaction_pb.js';
 import {
   checkOptions,
+  checkType,
+  checkTypes,
   integer,
   isolation,
   MAX_INT32,
@@ -20,7 +23,7 @@ import {
   type ClientOptions,
   type IsolationLevel,
 } from './options.js';
-import { targetOf, type PartitionOffset, type TopicPartition } from './records.js';
+import { checkPartition, targetOf, type PartitionOffset, type TopicPartition } from './records.js';
 import { fromPartitionError } from './wire-errors.js';
 
 export interface NewTopic {
@@ -71,9 +74,10 @@ export interface TransactionDescription {
 
 /**
  * Manages topics, groups, transactions, users, ACLs and quotas. Operations are retried until `apiTimeoutMs`. One that is
- * unsafe to repeat fails as soon as its outcome is unknown, with `definitelyNotWritten` false.
+ * unsafe to repeat fails as soon as its outcome is unknown, with `definitelyNotWritten` false. A `signal` ends
+ * the retries, but cannot take back a change that was sent.
  */
-export class Admin {
+export class Admin implements AsyncDisposable {
   readonly #cluster: Cluster;
 
   constructor(options: ClientOptions) {
@@ -82,51 +86,63 @@ export class Admin {
   }
 
   /** Resolves when the partitions have leaders. Rejects with `TOPIC_EXISTS` if the name is taken. */
-  async createTopic(
-    name: string,
-    { partitions, replicationFactor, configs }: NewTopic = {},
-  ): Promise<TopicDescription> {
+  async createTopic(name: string, options: NewTopic & Cancellable = {}): Promise<TopicDescription> {
+    checkTypes(options, {
+      partitions: 'number',
+      replicationFactor: 'number',
+      configs: 'object',
+      signal: 'AbortSignal',
+    });
+    const { partitions, replicationFactor, configs, signal } = options;
     if (partitions !== undefined) integer('partitions', partitions, 1, MAX_INT32);
     if (replicationFactor !== undefined) integer('replicationFactor', replicationFactor, 1, MAX_INT32);
     return describe(
-      await this.#change(TopicService.method.createTopic, { name, partitions, replicationFactor, configs }),
+      await this.#change(TopicService.method.createTopic, { name, partitions, replicationFactor, configs }, { signal }),
     );
   }
 
-  async describeTopic(name: string): Promise<TopicDescription> {
-    return describe(await this.#cluster.request(TopicService.method.getTopic, { name }));
+  async describeTopic(name: string, options?: Cancellable): Promise<TopicDescription> {
+    return describe(await this.#request(TopicService.method.getTopic, { name }, options));
   }
 
   /** Returns the sorted names of all topics except internal ones. */
-  async listTopics(): Promise<string[]> {
-    const pages = await allPages((pageToken) => this.#cluster.request(TopicService.method.listTopics, { pageToken }));
+  async listTopics(options?: Cancellable): Promise<string[]> {
+    const pages = await allPages((pageToken) => this.#request(TopicService.method.listTopics, { pageToken }, options));
     return pages.flatMap((page) => page.topics.map((topic) => topic.name));
   }
 
   /** Atomically sets topic options. Null resets an option to its default. */
-  async alterTopic(name: string, configs: Record<string, string | null>): Promise<void> {
+  async alterTopic(name: string, configs: Record<string, string | null>, options?: Cancellable): Promise<void> {
     const entries = Object.entries(configs);
-    await this.#cluster.request(TopicService.method.alterTopic, {
-      name,
-      setConfigs: Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== null)),
-      deleteConfigs: entries.filter(([, value]) => value === null).map(([key]) => key),
-    });
+    await this.#request(
+      TopicService.method.alterTopic,
+      {
+        name,
+        setConfigs: Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== null)),
+        deleteConfigs: entries.filter(([, value]) => value === null).map(([key]) => key),
+      },
+      options,
+    );
   }
 
   /** Grows a topic to `total` partitions, which changes the partition of most keys. */
-  async addPartitions(name: string, total: number): Promise<void> {
-    await this.#change(TopicService.method.addPartitions, { name, partitions: integer('total', total, 1, MAX_INT32) });
+  async addPartitions(name: string, total: number, options?: Cancellable): Promise<void> {
+    await this.#change(
+      TopicService.method.addPartitions,
+      { name, partitions: integer('total', total, 1, MAX_INT32) },
+      options,
+    );
   }
 
-  async deleteTopic(name: string): Promise<void> {
-    await this.#change(TopicService.method.deleteTopic, { name });
+  async deleteTopic(name: string, options?: Cancellable): Promise<void> {
+    await this.#change(TopicService.method.deleteTopic, { name }, options);
   }
 
   /** Permanently deletes the records before an offset, and returns the new log start offset. */
-  async deleteRecords(partition: TopicPartition, beforeOffset: bigint): Promise<bigint> {
+  async deleteRecords(partition: TopicPartition, beforeOffset: bigint, options?: Cancellable): Promise<bigint> {
     if (beforeOffset < 0n) throw new RangeError(`beforeOffset must be at least 0, not ${beforeOffset}`);
-    const request = { target: targetOf(partition), beforeOffset };
-    return (await this.#cluster.request(PartitionService.method.deleteRecords, request)).logStartOffset;
+    const request = { target: checkPartition(partition), beforeOffset };
+    return (await this.#request(PartitionService.method.deleteRecords, request, options)).logStartOffset;
   }
 
   /**
@@ -137,33 +153,33 @@ export class Admin {
     partition: TopicPartition,
     at: 'earliest' | 'latest' | Date,
     isolationLevel?: IsolationLevel,
+    options?: Cancellable,
   ): Promise<bigint> {
     const query =
       at instanceof Date
         ? { case: 'timestampMs' as const, value: BigInt(at.getTime()) }
         : { case: oneOf('at', at, ['earliest', 'latest']), value: true };
-    const deadline = this.#cluster.deadline();
-    const target = targetOf(partition);
-    return this.#cluster.retry(deadline, async () => {
+    const limits = this.#cluster.limits(options);
+    const target = checkPartition(partition);
+    return this.#cluster.retry(limits, async () => {
       const request = { partitions: [{ target, query }], isolationLevel: isolation(isolationLevel) };
-      const outcome = (await this.#cluster.call(FetchService.method.listOffsets, request, { deadline })).offsets[0]
-        ?.outcome;
+      const outcome = (await this.#cluster.call(FetchService.method.listOffsets, request, limits)).offsets[0]?.outcome;
       if (outcome?.case === 'offset') return outcome.value;
       if (outcome?.case !== 'error') throw amend('The response has no offset');
       const error = fromPartitionError(outcome.value);
       if (!hasReason(error, 'UNKNOWN_TOPIC', 'UNKNOWN_PARTITION')) throw error;
       throw amend(error, {
-        retriable: target.partition < (await this.#cluster.confirm(target.topic, deadline)).partitions,
+        retriable: target.partition < (await this.#cluster.confirm(target.topic, limits)).partitions,
       });
     });
   }
 
   /** Returns the sorted names of all groups. It fails rather than omit those of an unreachable coordinator. */
-  async listGroups(): Promise<string[]> {
-    const deadline = this.#cluster.deadline();
+  async listGroups(options?: Cancellable): Promise<string[]> {
+    const limits = this.#cluster.limits(options);
     const pages = await allPages((pageToken) =>
-      this.#cluster.retry(deadline, async () => {
-        const page = await this.#cluster.call(GroupService.method.listGroups, { pageToken }, { deadline });
+      this.#cluster.retry(limits, async () => {
+        const page = await this.#cluster.call(GroupService.method.listGroups, { pageToken }, limits);
         if (page.unreachablePartitions.length > 0)
           throw new BalsaError('NO_LEADER', 'A group coordinator is unreachable');
         return page;
@@ -172,8 +188,8 @@ export class Admin {
     return pages.flatMap((page) => page.groups.map((listing) => listing.group));
   }
 
-  async describeGroup(group: string): Promise<GroupDescription> {
-    const { state, members } = await this.#cluster.request(GroupService.method.describeGroup, { group });
+  async describeGroup(group: string, options?: Cancellable): Promise<GroupDescription> {
+    const { state, members } = await this.#request(GroupService.method.describeGroup, { group }, options);
     return {
       state: state === GroupState.EMPTY ? 'empty' : state === GroupState.STABLE ? 'stable' : 'reconciling',
       members: members.map(({ memberId, clientId, assigned }) => ({
@@ -185,16 +201,16 @@ export class Admin {
   }
 
   /** Returns the committed offsets of a group; none if it does not exist. A transaction's appear after its marker. */
-  async groupOffsets(group: string): Promise<PartitionOffset[]> {
-    const { offsets } = await this.#cluster.request(OffsetService.method.fetchOffsets, { group });
+  async groupOffsets(group: string, options?: Cancellable): Promise<PartitionOffset[]> {
+    const { offsets } = await this.#request(OffsetService.method.fetchOffsets, { group }, options);
     return offsets.flatMap(({ target, offset }) => (offset === undefined ? [] : { ...targetOf(target!), offset }));
   }
 
   /** Returns the lag in records of each partition that the group owns or has committed. */
-  async groupLag(group: string): Promise<PartitionLag[]> {
-    const deadline = this.#cluster.deadline();
-    return this.#cluster.retry(deadline, async () => {
-      const { partitions } = await this.#cluster.call(GroupService.method.getGroupLag, { group }, { deadline });
+  async groupLag(group: string, options?: Cancellable): Promise<PartitionLag[]> {
+    const limits = this.#cluster.limits(options);
+    return this.#cluster.retry(limits, async () => {
+      const { partitions } = await this.#cluster.call(GroupService.method.getGroupLag, { group }, limits);
       return partitions.map(({ target, committedOffset, highWatermark, lagRecords, error }) => {
         if (error) throw fromPartitionError(error);
         return { ...targetOf(target!), committedOffset, highWatermark, lag: lagRecords };
@@ -203,85 +219,93 @@ export class Admin {
   }
 
   /** Deletes a group and its offsets. Rejects with `GROUP_NOT_EMPTY` if it has members. */
-  async deleteGroup(group: string): Promise<void> {
-    await this.#change(GroupService.method.deleteGroup, { group });
+  async deleteGroup(group: string, options?: Cancellable): Promise<void> {
+    await this.#change(GroupService.method.deleteGroup, { group }, options);
   }
 
   /** Returns all transactional ids, in order. */
-  async listTransactions(): Promise<TransactionDescription[]> {
+  async listTransactions(options?: Cancellable): Promise<TransactionDescription[]> {
     const pages = await allPages(async (startAfter) => {
-      const page = await this.#cluster.request(TransactionService.method.listTransactions, { startAfter });
+      const page = await this.#request(TransactionService.method.listTransactions, { startAfter }, options);
       return { ...page, nextPageToken: page.nextStartAfter };
     });
     return pages.flatMap((page) => page.transactions.map(describeTransaction));
   }
 
   /** Rejects with `UNKNOWN_TRANSACTIONAL_ID` if the id was never used or has expired. */
-  async describeTransaction(transactionalId: string): Promise<TransactionDescription> {
-    const { transaction } = await this.#cluster.request(TransactionService.method.describeTransaction, {
-      transactionalId,
-    });
+  async describeTransaction(transactionalId: string, options?: Cancellable): Promise<TransactionDescription> {
+    const { transaction } = await this.#request(
+      TransactionService.method.describeTransaction,
+      { transactionalId },
+      options,
+    );
     return describeTransaction(transaction!);
   }
 
   /** Aborts the id's open transaction, as its timeout would. Returns false if there is none. */
-  async abortTransaction(transactionalId: string): Promise<boolean> {
-    return (await this.#change(TransactionService.method.abortTransaction, { transactionalId })).aborted;
+  async abortTransaction(transactionalId: string, options?: Cancellable): Promise<boolean> {
+    return (await this.#change(TransactionService.method.abortTransaction, { transactionalId }, options)).aborted;
   }
 
   /** Returns the identity that the brokers give this client, such as `User:alice`. */
-  async principal(): Promise<string> {
-    return (await this.#cluster.request(SecurityService.method.getPrincipal, {})).principal;
+  async principal(options?: Cancellable): Promise<string> {
+    return (await this.#request(SecurityService.method.getPrincipal, {}, options)).principal;
   }
 
   /** Creates a user, or replaces its password. Clients with the old password lose their access. */
-  async setUser(name: string, password: string): Promise<void> {
-    await this.#change(SecurityService.method.setUser, { name, password });
+  async setUser(name: string, password: string, options?: Cancellable): Promise<void> {
+    await this.#change(SecurityService.method.setUser, { name, password }, options);
   }
 
   /** Keeps the ACLs and the quota of the user's principal. Rejects with `UNKNOWN_USER`. */
-  async deleteUser(name: string): Promise<void> {
-    await this.#change(SecurityService.method.deleteUser, { name });
+  async deleteUser(name: string, options?: Cancellable): Promise<void> {
+    await this.#change(SecurityService.method.deleteUser, { name }, options);
   }
 
   /** Returns the sorted names of the users that have a password. */
-  async listUsers(): Promise<string[]> {
-    return (await this.#cluster.request(SecurityService.method.listUsers, {})).users.map(({ name }) => name);
+  async listUsers(options?: Cancellable): Promise<string[]> {
+    return (await this.#request(SecurityService.method.listUsers, {}, options)).users.map(({ name }) => name);
   }
 
   /** Atomically adds 1 to 1,000 ACLs, ignoring those that exist. */
-  async createAcls(acls: readonly Acl[]): Promise<void> {
-    await this.#change(SecurityService.method.createAcls, { acls: acls.map(aclToWire) });
+  async createAcls(acls: readonly Acl[], options?: Cancellable): Promise<void> {
+    await this.#change(SecurityService.method.createAcls, { acls: acls.map(aclToWire) }, options);
   }
 
   /** Atomically removes 1 to 1,000 ACLs, ignoring those that do not exist. */
-  async deleteAcls(acls: readonly Acl[]): Promise<void> {
-    await this.#change(SecurityService.method.deleteAcls, { filters: acls.map(aclToWire) });
+  async deleteAcls(acls: readonly Acl[], options?: Cancellable): Promise<void> {
+    await this.#change(SecurityService.method.deleteAcls, { filters: acls.map(aclToWire) }, options);
   }
 
   /** Returns the ACLs that name exactly this principal, or all. */
-  async listAcls(principal = ''): Promise<Required<Acl>[]> {
+  async listAcls(principal = '', options?: Cancellable): Promise<Required<Acl>[]> {
+    checkType('principal', principal, 'string');
     const pages = await allPages((pageToken) =>
-      this.#cluster.request(SecurityService.method.listAcls, { filter: { principal }, pageToken }),
+      this.#request(SecurityService.method.listAcls, { filter: { principal }, pageToken }, options),
     );
     return pages.flatMap((page) => page.acls.map(aclFromWire));
   }
 
   /** Sets rates for `User:NAME`, or the defaults for `User:*`. 0 removes a rate; an absent one stays unchanged. */
-  async setQuota(principal: string, rates: Quota): Promise<void> {
+  async setQuota(principal: string, rates: Quota, options?: Cancellable): Promise<void> {
+    checkTypes(rates, { produceBytesPerSecond: 'number', fetchBytesPerSecond: 'number' }, 'a rate');
     const rate = (name: keyof Quota) => (rates[name] === undefined ? undefined : BigInt(integer(name, rates[name], 0)));
-    await this.#change(SecurityService.method.setQuota, {
-      quota: {
-        principal,
-        produceBytesPerSecond: rate('produceBytesPerSecond'),
-        fetchBytesPerSecond: rate('fetchBytesPerSecond'),
+    await this.#change(
+      SecurityService.method.setQuota,
+      {
+        quota: {
+          principal,
+          produceBytesPerSecond: rate('produceBytesPerSecond'),
+          fetchBytesPerSecond: rate('fetchBytesPerSecond'),
+        },
       },
-    });
+      options,
+    );
   }
 
   /** Returns the quotas by principal. */
-  async listQuotas(): Promise<Map<string, Quota>> {
-    const { quotas } = await this.#cluster.request(SecurityService.method.listQuotas, {});
+  async listQuotas(options?: Cancellable): Promise<Map<string, Quota>> {
+    const { quotas } = await this.#request(SecurityService.method.listQuotas, {}, options);
     const rate = (value: bigint | undefined) => (value ? Number(value) : undefined);
     return new Map(
       quotas.map(({ principal, produceBytesPerSecond, fetchBytesPerSecond }) => [
@@ -296,13 +320,26 @@ export class Admin {
     this.#cluster.close();
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #request<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+    options: Cancellable | undefined,
+  ): Promise<MessageShape<O>> {
+    return this.#cluster.request(method, request, this.#cluster.limits(options));
+  }
+
   #change<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
+    options: Cancellable | undefined,
   ): Promise<MessageShape<O>> {
-    const deadline = this.#cluster.deadline();
-    return this.#cluster.retry(deadline, () =>
-      this.#cluster.call(method, request, { deadline, waitMs: MAX_INT32 }).catch((error: unknown) => {
+    const limits = this.#cluster.limits(options);
+    return this.#cluster.retry(limits, () =>
+      this.#cluster.call(method, request, { ...limits, waitMs: MAX_INT32 }).catch((error: unknown) => {
         throw error instanceof BalsaError && !error.definitelyNotWritten ? amend(error, { retriable: false }) : error;
       }),
     );

@@ -1,11 +1,12 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
+import { signalOf, type Cancellable } from './cancellation.js';
 import { amend, BalsaError, hasReason } from './errors.js';
 import type { LeaderHint } from './gen/balsa/v1/common_pb.js';
 import { MetadataService, type GetMetadataResponse, type TopicMetadata } from './gen/balsa/v1/metadata_pb.js';
 import { TopicService } from './gen/balsa/v1/topic_pb.js';
 import { duration, integer, MAX_INT32, type ClientOptions } from './options.js';
 import type { TopicPartition } from './records.js';
-import { now } from './sync.js';
+import { now, type Limits } from './sync.js';
 import { Transport, type CallOptions } from './transport.js';
 import { fromPartitionError } from './wire-errors.js';
 
@@ -32,6 +33,7 @@ export class Cluster {
   readonly #apiTimeoutMs: number;
   readonly #transport: Transport;
   readonly #topics = new Map<string, CachedTopic>();
+  #endpoints = new Map<number, string>();
   #id: string | undefined;
 
   constructor(options: ClientOptions) {
@@ -41,9 +43,9 @@ export class Cluster {
     this.#transport = new Transport(options, this.requestTimeoutMs, this.warn);
   }
 
-  /** The deadline of an operation that starts now. */
-  deadline(): number {
-    return now() + this.#apiTimeoutMs;
+  /** The limits of an operation that starts now. */
+  limits(options?: Cancellable): Limits {
+    return { deadline: now() + this.#apiTimeoutMs, signal: signalOf(options) };
   }
 
   /** Sends a request once. It carries the id of the first cluster seen, so that another cluster rejects it. */
@@ -61,13 +63,13 @@ export class Cluster {
   request<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    deadline = this.deadline(),
+    limits: Limits,
   ): Promise<MessageShape<O>> {
-    return this.retry(deadline, () => this.call(method, request, { deadline }));
+    return this.retry(limits, () => this.call(method, request, limits));
   }
 
-  /** Repeats an attempt until it succeeds, fails permanently or reaches the deadline. */
-  async retry<T>(deadline: number, attempt: () => Promise<T>): Promise<T> {
+  /** Repeats an attempt until it succeeds, fails permanently or reaches its limits. */
+  async retry<T>(limits: Limits, attempt: () => Promise<T>): Promise<T> {
     let definitelyNotWritten = true;
     for (let failures = 1; ; failures++) {
       try {
@@ -76,10 +78,10 @@ export class Cluster {
         if (!(error instanceof BalsaError)) throw error;
         definitelyNotWritten &&= error.definitelyNotWritten;
         if (!error.retriable) throw amend(error, { definitelyNotWritten });
-        await this.backoff(failures, error, deadline).catch((closed: unknown) => {
-          throw amend(closed, { definitelyNotWritten });
+        await this.backoff(failures, error, limits).catch((stopped: unknown) => {
+          throw amend(stopped, { definitelyNotWritten });
         });
-        if (now() >= deadline) {
+        if (now() >= limits.deadline) {
           const message = `Timed out after ${failures} attempts. The last error was ${error.reason}: ${error.message}`;
           throw new BalsaError('TIMEOUT', message, { definitelyNotWritten, cause: error });
         }
@@ -87,36 +89,42 @@ export class Cluster {
     }
   }
 
-  /** Waits exponentially longer, up to about 1 s, with jitter. Rejects when the client is closed. */
-  backoff(failures: number, error: BalsaError, deadline = Infinity): Promise<void> {
+  /** Waits exponentially longer, up to about 1 s, with jitter. Rejects when closed or cancelled. */
+  backoff(failures: number, error: BalsaError, { deadline, signal }: Limits = { deadline: Infinity }): Promise<void> {
     const delayMs = Math.max(Math.min(10 * 2 ** failures, 1_000), error.retryAfterMs) * (1 + Math.random() / 4);
-    return this.#transport.sleep(Math.min(delayMs, deadline - now()));
+    return this.#transport.sleep(Math.min(delayMs, deadline - now()), signal);
   }
 
   /** Fetches and caches a broker's metadata for some topics, or for all. */
   async metadata(topics: string[], options: CallOptions, create = false): Promise<GetMetadataResponse> {
     const request = { topics, allowAutoTopicCreation: create };
-    const response = await this.#transport.call(MetadataService.method.getMetadata, request, options);
+    const response = await this.#transport
+      .call(MetadataService.method.getMetadata, request, options)
+      .catch((error: unknown) => {
+        // The write that needs the metadata has not been sent.
+        throw error instanceof BalsaError ? amend(error, { definitelyNotWritten: true }) : error;
+      });
     if (response.clusterId === '') throw new BalsaError('NO_LEADER', 'The broker has not joined a cluster yet');
     this.#id ??= response.clusterId;
     if (response.clusterId !== this.#id) {
       const message = `Expected cluster ${this.#id}, but a broker belongs to ${response.clusterId}. Create a new client.`;
       throw new BalsaError('WRONG_CLUSTER', message);
     }
+    this.#endpoints = new Map(response.brokers.map(({ id, endpoint }) => [id, endpoint]));
     this.#transport.setBrokers(response.brokers.map((broker) => broker.endpoint).filter(Boolean));
     for (const topic of response.topics) this.#cache(topic);
     return response;
   }
 
   /** Returns a topic from the cache if it has the partition, and otherwise looks it up. */
-  async topic(name: string, deadline: number, { partition = 0, create = false } = {}): Promise<Topic> {
+  async topic(name: string, limits: Limits, { partition = 0, create = false } = {}): Promise<Topic> {
     let topic: Topic | undefined = this.#cached(name);
     if (topic && partition < topic.partitions) return topic;
-    topic = await this.retry(deadline, async () => {
-      const error = (await this.metadata([name], { deadline }, create)).creationErrors[name];
+    topic = await this.retry(limits, async () => {
+      const error = (await this.metadata([name], limits, create)).creationErrors[name];
       if (error) throw fromPartitionError(error);
       const known = this.#topics.get(name);
-      return known && partition < known.partitions ? known : this.confirm(name, deadline);
+      return known && partition < known.partitions ? known : this.confirm(name, limits);
     });
     if (partition < topic.partitions) return topic;
     throw new BalsaError(
@@ -126,9 +134,9 @@ export class Cluster {
   }
 
   /** Asks the controller, since a broker's own metadata may lack a new topic or partition. */
-  async confirm(name: string, deadline: number): Promise<Topic> {
+  async confirm(name: string, limits: Limits): Promise<Topic> {
     try {
-      const { topic } = await this.call(TopicService.method.getTopic, { name }, { deadline });
+      const { topic } = await this.call(TopicService.method.getTopic, { name }, limits);
       return this.#cache(topic!);
     } catch (error) {
       if (hasReason(error, 'UNKNOWN_TOPIC')) this.#topics.delete(name);
@@ -139,6 +147,15 @@ export class Cluster {
   /** Returns the endpoint of the partition's last known leader, or an empty string. */
   leader({ topic, partition }: TopicPartition): string {
     return this.#cached(topic)?.leaders[partition]?.endpoint ?? '';
+  }
+
+  /** Returns a broker's address, or an empty string. */
+  endpoint(brokerId: number): string {
+    return this.#endpoints.get(brokerId) ?? '';
+  }
+
+  reaches(endpoint: string): boolean {
+    return this.#transport.reaches(endpoint);
   }
 
   /** Records that a request for the partition failed. Without a usable hint, the metadata is refreshed soon. */

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { setImmediate } from 'node:timers/promises';
+import { onAbort, signalOf, throwIfCancelled, untilCancelled, type Cancellable } from './cancellation.js';
 import { Cluster } from './cluster.js';
 import { Coordinator } from './coordinator.js';
 import { amend, BalsaError, closedError, isRefusal } from './errors.js';
@@ -8,6 +9,8 @@ import { OffsetService } from './gen/balsa/v1/offset_pb.js';
 import { Membership, type MemberSettings } from './membership.js';
 import {
   checkOptions,
+  checkTypes,
+  DEFAULT_CLIENT_ID,
   duration,
   integer,
   isolation,
@@ -17,9 +20,17 @@ import {
   type IsolationLevel,
 } from './options.js';
 import { PartitionState, type OffsetReset } from './partition-state.js';
-import { checkOffset, nameOf, offsetsToWire, targetOf } from './records.js';
+import {
+  checkOffset,
+  checkPartition,
+  nameOf,
+  OFFSET_FIELDS,
+  offsetsToWire,
+  PARTITION_FIELDS,
+  targetOf,
+} from './records.js';
 import type { ConsumerRecord, GroupOffsets, PartitionOffset, TopicPartition } from './records.js';
-import { Condition, now, SerialQueue } from './sync.js';
+import { Condition, now, SerialQueue, type Limits } from './sync.js';
 import { isCalledByStream, Unprocessed, type Reader } from './unprocessed.js';
 import { fromPartitionError } from './wire-errors.js';
 
@@ -43,6 +54,8 @@ export interface ConsumerOptions extends ClientOptions {
   maxPollIntervalMs?: number;
   /** How long a broker holds a fetch without records, 1 to 30,000. Default: 500. */
   fetchMaxWaitMs?: number;
+  /** Reads from a replica with this `broker.rack`, even if it is a follower. Ignored with `singleAddress`. */
+  clientRack?: string;
   /** The coordinator removes the member after this long without a heartbeat. Default: 45,000. */
   sessionTimeoutMs?: number;
   /** Default: 3,000, or a third of the session timeout if that is less. */
@@ -51,8 +64,6 @@ export interface ConsumerOptions extends ClientOptions {
   groupInstanceId?: string;
   /** Default: the choice of the other members, or `range`. */
   assignor?: 'range' | 'roundrobin' | 'sticky' | 'uniform';
-  /** Names the member in `balsa group describe`. */
-  clientId?: string;
 }
 
 /**
@@ -83,8 +94,15 @@ function offsetIn(state: PartitionState, offset: PartitionState['position']): Pa
   return typeof offset === 'bigint' ? [{ ...targetOf(state), offset }] : [];
 }
 
+function checkListener(listener: RebalanceListener & Cancellable): void {
+  const callbacks = { onAssigned: 'function', onRevoked: 'function', onLost: 'function' } as const;
+  // The other properties of a class that implements a callback are its state.
+  if (listener.constructor !== Object && Object.keys(callbacks).some((name) => name in listener)) return;
+  checkTypes(listener, { ...callbacks, signal: 'AbortSignal' });
+}
+
 /** Reads partitions that a group or the application assigns. One task at a time may iterate or poll. */
-export class Consumer implements AsyncIterable<ConsumerRecord> {
+export class Consumer implements AsyncIterable<ConsumerRecord>, AsyncDisposable {
   readonly #cluster: Cluster;
   readonly #coordinator: Coordinator | undefined;
   readonly #fetcher: Fetcher;
@@ -100,6 +118,8 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
   readonly #inListener = new AsyncLocalStorage<true>();
   #subscription: Subscription | undefined;
   readonly #unprocessed = new Unprocessed();
+  /** The failure of a transition that no call has reported, because the call that started it may be cancelled. */
+  #unreported: { error: unknown } | undefined;
   #commitSequence = 0n;
   #autoCommitAt = 0;
   #polling = false;
@@ -115,7 +135,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
       isolationLevel: 'string',
       groupInstanceId: 'string',
       assignor: 'string',
-      clientId: 'string',
+      clientRack: 'string',
       autoCommit: 'boolean',
       autoCommitIntervalMs: 'number',
       maxPollRecords: 'number',
@@ -128,7 +148,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
     const heartbeatIntervalMs = options.heartbeatIntervalMs ?? Math.min(3_000, Math.ceil(sessionTimeoutMs / 3));
     this.#memberSettings = {
       instanceId: options.groupInstanceId ?? '',
-      clientId: options.clientId ?? 'balsa-typescript',
+      clientId: options.clientId ?? DEFAULT_CLIENT_ID,
       assignor: options.assignor ?? '',
       sessionTimeoutMs,
       heartbeatIntervalMs: integer('heartbeatIntervalMs', heartbeatIntervalMs, 1, sessionTimeoutMs - 1),
@@ -149,6 +169,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
       autoOffsetReset: this.#autoOffsetReset,
       maxWaitMs: integer('fetchMaxWaitMs', options.fetchMaxWaitMs ?? 500, 1, 30_000),
       isolationLevel: isolation(options.isolationLevel),
+      rack: options.clientRack ?? '',
       subscribed: () => this.#subscription !== undefined,
       changed: () => this.#changed.notifyAll(),
     });
@@ -156,9 +177,16 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
 
   /**
    * Joins the group for some topics, or for those whose whole name matches an RE2 pattern. The topics need not exist
-   * yet. It first releases the partitions of an earlier `subscribe` or `assign`.
+   * yet. It first releases the partitions of an earlier `subscribe` or `assign`. Once that has begun, a `signal` ends
+   * only the wait, here and in `assign` and `unsubscribe`. It has no effect after the call.
    */
-  async subscribe(topics: readonly string[] | { pattern: string }, listener: RebalanceListener = {}): Promise<void> {
+  async subscribe(
+    topics: readonly string[] | { pattern: string },
+    listener: RebalanceListener & Cancellable = {},
+  ): Promise<void> {
+    checkListener(listener);
+    if (typeof topics === 'object' && !Array.isArray(topics))
+      checkTypes(topics as { pattern: string }, { pattern: 'string' });
     this.#requireGroup('subscribe');
     const subscription = Array.isArray(topics)
       ? { topics: [...topics], topicPattern: '' }
@@ -166,13 +194,11 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
     if (subscription.topics.length === 0 && !subscription.topicPattern) {
       throw new TypeError('subscribe needs an array of topics or { pattern }');
     }
-    await this.#transition(async () => {
-      const deadline = this.#cluster.deadline();
-      const metadata = await this.#cluster.retry(deadline, () =>
-        this.#cluster.metadata(subscription.topics, { deadline }),
-      );
+    await this.#transition({ signal: listener.signal }, async (limits, begin) => {
+      const metadata = await this.#cluster.retry(limits, () => this.#cluster.metadata(subscription.topics, limits));
       const [denial] = Object.values(metadata.topicErrors);
       if (denial) throw fromPartitionError(denial);
+      begin();
       await this.#release('the subscription changed');
       const existing = new Map(metadata.topics.map((topic) => [topic.topicId, topic.partitions.length]));
       this.#subscription = { listener, existing, member: this.#join({ ...this.#memberSettings, subscription }, 0n) };
@@ -180,18 +206,16 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
   }
 
   /** Reads exactly these partitions, without joining a group. Those that stay assigned keep their positions. */
-  async assign(partitions: readonly TopicPartition[]): Promise<void> {
-    const targets = partitions.map(({ topic, partition }) => ({
-      topic,
-      partition: integer('partition', partition, 0),
-    }));
-    await this.#transition(async () => {
-      const deadline = this.#cluster.deadline();
+  async assign(partitions: readonly TopicPartition[], options?: Cancellable): Promise<void> {
+    for (const partition of partitions) checkTypes(partition, PARTITION_FIELDS, 'a field of a partition');
+    const targets = partitions.map(checkPartition);
+    await this.#transition(options, async (limits, begin) => {
       const states = [];
       for (const target of targets) {
-        const { id } = await this.#cluster.topic(target.topic, deadline, target);
+        const { id } = await this.#cluster.topic(target.topic, limits, target);
         states.push(new PartitionState(target, id, this.#autoOffsetReset));
       }
+      begin();
       if (this.#subscription) await this.#release('the application assigned partitions');
       const { added, removed } = this.#difference(states);
       await this.#revoke(removed);
@@ -200,8 +224,11 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
   }
 
   /** Releases all partitions and leaves the group. */
-  async unsubscribe(): Promise<void> {
-    await this.#transition(() => this.#release('the application unsubscribed'));
+  async unsubscribe(options?: Cancellable): Promise<void> {
+    await this.#transition(options, (_, begin) => {
+      begin();
+      return this.#release('the application unsubscribed');
+    });
   }
 
   assignment(): TopicPartition[] {
@@ -215,44 +242,56 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
    * for records ahead of their processing, so its records are committed only by `commit` with offsets.
    */
   [Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord, void, undefined> {
-    const reader = { readsAhead: false };
-    if (isCalledByStream()) this.#onReadAhead(reader);
-    const records = this.#iterate(reader);
-    const next = records.next.bind(records);
-    let waiting = 0;
-    records.next = () => {
-      if (waiting++ > 0) this.#onReadAhead(reader);
-      return next().finally(() => waiting--);
-    };
-    return records;
+    return this.#iterator(isCalledByStream());
+  }
+
+  /**
+   * Iterates as the consumer itself does, but throws `CANCELLED` once the signal has aborted. A record that the loop
+   * holds at that moment counts as unprocessed, as after `break`, because the signal may have cut its processing short.
+   */
+  records(options?: Cancellable): AsyncIterable<ConsumerRecord> {
+    const signal = signalOf(options);
+    return { [Symbol.asyncIterator]: () => this.#iterator(isCalledByStream(), signal) };
   }
 
   /**
    * Resolves as soon as there are records; with none at the timeout or on `close`. Automatic commits treat the records
    * as processed from the next `poll` on, so call `commit` before `close` to include the last ones. A rejection loses
-   * no records, and the consumer remains usable.
+   * no records, and the consumer remains usable. If the signal has already aborted, the call declares nothing processed.
    */
-  async poll(timeoutMs: number): Promise<ConsumerRecord[]> {
+  async poll(timeoutMs: number, options?: Cancellable): Promise<ConsumerRecord[]> {
     if (this.#closing) throw closedError();
-    return this.#poll(now() + duration('timeoutMs', timeoutMs), this.#maxPollRecords);
+    const limits = { deadline: now() + duration('timeoutMs', timeoutMs), signal: signalOf(options) };
+    return this.#poll(limits, this.#maxPollRecords);
   }
 
   /**
    * Commits the positions after all records returned so far, or the given offsets, each being that of the next record
    * to read. Commits take effect in the order of the calls. If one partition is rejected, the others are committed.
    * In a rebalance callback, which `close` can run at any moment, the default covers only processed records.
+   * Once the commit is being sent, a `signal` ends only the wait, so that a later commit cannot overtake it.
    */
-  async commit(offsets: readonly PartitionOffset[] = this.#defaultOffsets()): Promise<void> {
+  commit(options?: Cancellable): Promise<void>;
+  commit(offsets?: readonly PartitionOffset[], options?: Cancellable): Promise<void>;
+  async commit(first?: readonly PartitionOffset[] | Cancellable, second?: Cancellable): Promise<void> {
+    const { deadline, signal } = this.#cluster.limits(
+      Array.isArray(first) || first === undefined ? second : (first as Cancellable),
+    );
+    throwIfCancelled(signal);
+    const offsets: readonly PartitionOffset[] = Array.isArray(first) ? first : this.#defaultOffsets();
     const coordinator = this.#requireGroup('commit');
     const member = this.#subscription?.member;
     if (offsets.length === 0) return;
     this.#confirm(offsets);
     if (member?.ended) throw amend(member.ended, { retriable: false });
     const request = { ...offsetsToWire(this.#groupOffsets(offsets)), commitSequence: member && ++this.#commitSequence };
-    const deadline = this.#cluster.deadline();
-    const response = await this.#commits.run(() =>
-      coordinator.request(OffsetService.method.commitOffsets, request, deadline),
-    );
+    let begun = false;
+    const committed = this.#commits.run(() => {
+      throwIfCancelled(signal);
+      begun = true;
+      return coordinator.request(OffsetService.method.commitOffsets, request, deadline);
+    });
+    const response = await untilCancelled(committed, signal, () => begun);
     const error = response.offsets.find((result) => result.error)?.error;
     if (error) throw fromPartitionError(error);
   }
@@ -278,8 +317,9 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
   }
 
   /** Returns the offset of the next record to read in an assigned partition. */
-  async position(partition: TopicPartition): Promise<bigint> {
-    for (const deadline = this.#cluster.deadline(); ; await this.#changed.wait(deadline)) {
+  async position(partition: TopicPartition, options?: Cancellable): Promise<bigint> {
+    for (const { deadline, signal } = this.#cluster.limits(options); ; await this.#changed.wait(deadline, signal)) {
+      throwIfCancelled(signal);
       const state = this.#state(partition);
       if (typeof state.position === 'bigint') return state.position;
       this.#fetcher.sendRequests();
@@ -298,22 +338,51 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
     this.#setPaused(partitions, false);
   }
 
-  /** Ends the iteration, revokes the partitions, leaves the group and closes the connections. */
-  async close(): Promise<void> {
+  /**
+   * Ends the iteration, revokes the partitions, leaves the group and closes the connections. A `signal` closes them at
+   * once, so the last commit may be missing, and the group may have to wait for the session to expire.
+   */
+  async close(options?: Cancellable): Promise<void> {
     this.#checkOutsideListener();
+    const signal = signalOf(options);
     this.#closing ??= this.#transitions
       .run(() => this.#release('closed by the application', this.#memberSettings.instanceId !== ''))
-      .finally(() => {
+      .finally(async () => {
+        await this.#fetcher.close();
+        if (this.#unreported) this.#cluster.warn(amend(this.#unreported.error));
         this.#cluster.close();
         this.#changed.notifyAll();
       });
     this.#changed.notifyAll();
-    await this.#closing;
+    const stopListening = onAbort(signal, () => this.#cluster.close());
+    await untilCancelled(this.#closing, signal, () => true).finally(stopListening);
   }
 
-  async *#iterate(reader: Reader): AsyncGenerator<ConsumerRecord, void, undefined> {
+  /**
+   * Closes the consumer. Disposal cannot tell whether the block has thrown, so the last record or batch counts as
+   * unprocessed unless it was committed. It does not repeat the error of an earlier `close`.
+   */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#checkOutsideListener();
+    await (this.#closing ? Promise.allSettled([this.#closing]) : this.close());
+  }
+
+  #iterator(isStream: boolean, signal?: AbortSignal): AsyncGenerator<ConsumerRecord, void, undefined> {
+    const reader = { readsAhead: false };
+    if (isStream) this.#onReadAhead(reader);
+    const records = this.#iterate(reader, signal);
+    const next = records.next.bind(records);
+    let waiting = 0;
+    records.next = () => {
+      if (waiting++ > 0) this.#onReadAhead(reader);
+      return next().finally(() => waiting--);
+    };
+    return records;
+  }
+
+  async *#iterate(reader: Reader, signal: AbortSignal | undefined): AsyncGenerator<ConsumerRecord, void, undefined> {
     for (;;) {
-      const [record] = await this.#poll(Infinity, 1, reader);
+      const [record] = await this.#poll({ deadline: Infinity, signal }, 1, reader);
       if (!record) return;
       yield record;
     }
@@ -327,7 +396,9 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
     reader.readsAhead = true;
   }
 
-  async #poll(deadline: number, maxRecords: number, reader?: Reader): Promise<ConsumerRecord[]> {
+  async #poll({ deadline, signal }: Limits, maxRecords: number, reader?: Reader): Promise<ConsumerRecord[]> {
+    // This precedes onRead, because the signal may have interrupted the processing of the previous records.
+    throwIfCancelled(signal);
     this.#checkOutsideListener();
     if (this.#polling) throw new Error('Another task is already polling or iterating over this consumer');
     if (!this.#closing && !this.#subscription && this.#fetcher.states.size === 0 && this.#transitions.idle) {
@@ -340,30 +411,58 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
         await setImmediate();
         this.#yieldedAt = now();
       }
-      while (!this.#closing) {
+      for (;;) {
+        throwIfCancelled(signal);
+        this.#throwUnreported();
+        if (this.#closing) return [];
         if (!this.#transitions.idle) {
-          await this.#transitions.drained();
+          await untilCancelled(this.#transitions.drained(), signal);
         } else if (this.#subscription?.member.needsRebalance) {
-          await this.#transitions.run(() => this.#rebalance());
+          void this.#transitions.run(() => this.#rebalance().catch((error) => (this.#unreported ??= { error })));
         } else {
           this.#autoCommitIfDue();
           const records = this.#subscription?.member.inSession === false ? [] : this.#fetcher.take(maxRecords);
           for (const record of records) this.#unprocessed.onReturned(this.#state(record), record.offset);
           if (records.length > 0 || now() >= deadline) return records;
-          await this.#changed.wait(this.#autoCommit ? Math.min(deadline, this.#autoCommitAt) : deadline);
+          await this.#changed.wait(this.#autoCommit ? Math.min(deadline, this.#autoCommitAt) : deadline, signal);
         }
       }
-      return [];
     } finally {
       this.#polling = false;
       this.#polledAt = now();
     }
   }
 
-  async #transition(change: () => Promise<void>): Promise<void> {
+  #throwUnreported(): void {
+    const failure = this.#unreported;
+    this.#unreported = undefined;
+    if (failure) throw failure.error;
+  }
+
+  /** `change` calls `begin` before its first effect. From then on it runs to its end, even if the call is cancelled. */
+  async #transition(
+    options: Cancellable | undefined,
+    change: (limits: Limits, begin: () => void) => Promise<void>,
+  ): Promise<void> {
     this.#checkOutsideListener();
     if (this.#closing) throw closedError();
-    await this.#transitions.run(change).finally(() => this.#changed.notifyAll());
+    const signal = signalOf(options);
+    let begun = false;
+    const begin = () => {
+      throwIfCancelled(signal);
+      begun = true;
+    };
+    const changed = this.#transitions.run(async () => {
+      try {
+        await change(this.#cluster.limits({ signal }), begin);
+      } catch (error) {
+        if (begun && signal?.aborted) this.#unreported ??= { error };
+        throw error;
+      } finally {
+        this.#changed.notifyAll();
+      }
+    });
+    await untilCancelled(changed, signal, () => begun);
   }
 
   #join(settings: MemberSettings, previousEpoch: bigint): Membership {
@@ -501,6 +600,11 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
 
   #confirm(offsets: readonly PartitionOffset[]): void {
     for (const entry of offsets) {
+      checkTypes(entry, OFFSET_FIELDS, 'a field of an offset');
+      checkPartition(entry);
+      checkOffset(entry.offset);
+    }
+    for (const entry of offsets) {
       const state = this.#fetcher.states.get(nameOf(entry));
       if (state) this.#unprocessed.confirm(state, entry.offset);
     }
@@ -519,7 +623,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord> {
   }
 
   #state(partition: TopicPartition): PartitionState {
-    const state = this.#fetcher.states.get(nameOf(partition));
+    const state = this.#fetcher.states.get(nameOf(checkPartition(partition)));
     if (!state) throw new BalsaError('PARTITION_NOT_OWNED', `${nameOf(partition)} is not assigned to this consumer`);
     return state;
   }

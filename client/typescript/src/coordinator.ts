@@ -40,8 +40,8 @@ export class Coordinator {
   request<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    deadline = this.#cluster.deadline(),
+    deadline: number,
   ): Promise<MessageShape<O>> {
-    return this.#cluster.retry(deadline, () => this.call(method, request, { deadline }));
+    return this.#cluster.retry({ deadline }, () => this.call(method, request, { deadline }));
   }
 }

@@ -15,8 +15,10 @@ export type ErrorReason =
   | 'NO_OFFSET'
   /** A warning: a stream reads ahead of the application, so automatic commits exclude its records. */
   | 'READ_AHEAD'
-  /** A transactional call is not allowed in the producer's current state, and had no effect. */
+  /** A call is not allowed with the producer's options or in its current state, and had no effect. */
   | 'ILLEGAL_STATE'
+  /** The call's `signal` has aborted. `cause` holds the signal's reason. */
+  | 'CANCELLED'
   /** The client is closed. */
   | 'CLOSED'
   | (string & {});
@@ -38,6 +40,7 @@ const RETRIABLE: ReadonlySet<ErrorReason> = new Set([
   'NOT_COORDINATOR',
   'UNSTABLE_OFFSET',
   'AUTHENTICATION_UNAVAILABLE',
+  'FETCH_SESSION_NOT_FOUND',
   // retriable: end
 ]);
 
@@ -53,7 +56,8 @@ interface ErrorDetails {
 
 /** A failure of a broker, the network or the client. Invalid arguments raise `TypeError` or `RangeError` instead. */
 export class BalsaError extends Error {
-  override readonly name = 'BalsaError';
+  /** `AbortError` for `CANCELLED`, as in the APIs of Node.js. */
+  override readonly name: 'BalsaError' | 'AbortError';
   /** The stable error code. Match on it, not on the message. */
   readonly reason: ErrorReason;
   /** True if no attempt of the operation took effect or ever will. False if the outcome is unknown. */
@@ -71,6 +75,7 @@ export class BalsaError extends Error {
 
   constructor(reason: ErrorReason, message: string, details: ErrorDetails = {}) {
     super(message, details.cause === undefined ? {} : { cause: details.cause });
+    this.name = reason === 'CANCELLED' ? 'AbortError' : 'BalsaError';
     this.reason = reason;
     this.definitelyNotWritten = details.definitelyNotWritten ?? true;
     this.retriable = details.retriable ?? RETRIABLE.has(reason);
@@ -78,6 +83,17 @@ export class BalsaError extends Error {
     this.fatal = details.fatal ?? false;
     this.retryAfterMs = details.retryAfterMs ?? 0;
     this.metadata = details.metadata ?? {};
+  }
+}
+
+/** A partition does not end at the offset that `Producer.append` expected. No attempt was or will be written. */
+export class EndOffsetMismatchError extends BalsaError {
+  /** The partition's end offset when the leader rejected the write. */
+  readonly endOffset: bigint;
+
+  constructor(message: string, endOffset: bigint, details: ErrorDetails = {}) {
+    super('END_OFFSET_MISMATCH', message, details);
+    this.endOffset = endOffset;
   }
 }
 

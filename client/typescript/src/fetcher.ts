@@ -1,20 +1,29 @@
 import type { Cluster } from './cluster.js';
 import type { Coordinator } from './coordinator.js';
 import { amend, BalsaError, hasReason } from './errors.js';
+import { FetchSession, MAX_SESSION_PARTITIONS } from './fetch-session.js';
 import type { IsolationLevel, PartitionError } from './gen/balsa/v1/common_pb.js';
-import { FetchService } from './gen/balsa/v1/fetch_pb.js';
+import { FetchConsistency, FetchService, type FetchedPartition, type FetchResponse } from './gen/balsa/v1/fetch_pb.js';
 import { OffsetService } from './gen/balsa/v1/offset_pb.js';
 import type { OffsetReset, PartitionState } from './partition-state.js';
 import { nameOf, targetOf, type ConsumerRecord } from './records.js';
+import { now } from './sync.js';
 import { fromPartitionError } from './wire-errors.js';
 
 const FAILURES_BEFORE_WARNING = 10;
 const MAX_PARTITIONS_PER_REQUEST = 1_000;
+const CLOSE_TIMEOUT_MS = 500;
+/** The leader is asked again after this time, since the placement may have changed. */
+const FOLLOWER_MS = 300_000;
+/** The leader may keep naming a follower that this client cannot use, so requests omit the rack for this time. */
+const LEADER_ONLY_MS = 30_000;
 
 export interface FetcherSettings {
   readonly autoOffsetReset: OffsetReset;
   readonly maxWaitMs: number;
   readonly isolationLevel: IsolationLevel;
+  /** Empty to read only from leaders. */
+  readonly rack: string;
   /** True while the partitions come from a group, whose coordinator revokes those of a deleted topic. */
   subscribed(): boolean;
   /** Called when there may be new records, positions or errors. */
@@ -24,14 +33,20 @@ export interface FetcherSettings {
 /** Applies a partition's part of a response, unless the partition was sought or revoked since the request. */
 type Apply = (state: PartitionState, action: () => void) => void;
 
-/** Finds the positions of the assigned partitions and prefetches at most one response per leader. */
+/** Finds the positions of the assigned partitions and prefetches at most one response per broker. */
 export class Fetcher {
   readonly #cluster: Cluster;
   readonly #coordinator: Coordinator | undefined;
   readonly #settings: FetcherSettings;
-  /** By `nameOf`. A partition moves to the end when it gets records, so that all get their turn in full responses. */
+  /** By `nameOf`. */
   readonly states = new Map<string, PartitionState>();
-  readonly #fetching = new Set<string>();
+  /**
+   * The partitions outside the sessions; the others only wait for records, so polls do not visit them. A partition
+   * moves to the end when it gets records, so that all get their turn in full responses.
+   */
+  readonly #active = new Set<PartitionState>();
+  /** By endpoint and rack. */
+  readonly #sessions = new Map<string, FetchSession>();
   /** The partitions that may have records or an error. */
   readonly #ready = new Set<PartitionState>();
 
@@ -43,12 +58,26 @@ export class Fetcher {
 
   add(state: PartitionState): void {
     this.states.set(nameOf(state), state);
+    this.#active.add(state);
   }
 
   remove(state: PartitionState): void {
     state.seek('none');
     this.states.delete(nameOf(state));
+    this.#active.delete(state);
     this.#ready.delete(state);
+  }
+
+  /** Tells the brokers to drop the sessions. They also evict unused ones, so failures do not matter. */
+  async close(): Promise<void> {
+    const deadline = now() + CLOSE_TIMEOUT_MS;
+    const calls = [...this.#sessions.values()]
+      .filter(({ id }) => id !== 0)
+      .map(({ id, endpoint }) => {
+        const request = { session: { id, epoch: -1 }, noForward: true, isolationLevel: this.#settings.isolationLevel };
+        return this.#cluster.call(FetchService.method.fetch, request, { endpoint, direct: true, deadline });
+      });
+    await Promise.allSettled(calls);
   }
 
   /** Returns prefetched records, or throws a partition's error. It never does both, so an error loses no records. */
@@ -64,26 +93,36 @@ export class Fetcher {
   sendRequests(): void {
     const uncommitted: PartitionState[] = [];
     const resets = new Map<string, PartitionState[]>();
-    const fetches = new Map<string, PartitionState[]>();
-    const buffered = new Set<string>();
-    for (const state of this.states.values()) {
+    const fetches = new Map<FetchSession, PartitionState[]>();
+    const buffered = new Set<FetchSession>();
+    for (const state of this.#active) {
       if (state.position === 'committed' && !this.#coordinator) state.position = state.fallback;
       if (state.busy || state.error) continue;
-      const leader = this.#cluster.leader(state);
       if (state.position === 'committed') uncommitted.push(state);
       else if (state.position === 'none') this.#report(state, noOffset(state));
-      else if (typeof state.position === 'string') append(resets, leader, state);
+      else if (typeof state.position === 'string') append(resets, this.#cluster.leader(state), state);
       else if (state.paused) continue;
-      else if (state.hasRecords) buffered.add(leader);
-      else append(fetches, leader, state);
+      else if (state.hasRecords) buffered.add(this.#route(state));
+      else append(fetches, this.#route(state), state);
     }
     if (uncommitted.length > 0) void this.#run(uncommitted, (states, apply) => this.#readCommitted(states, apply));
     for (const [leader, due] of resets)
       void this.#run(due, (states, apply) => this.#listOffsets(leader, states, apply));
-    for (const [leader, due] of fetches) {
-      if (buffered.has(leader) || this.#fetching.has(leader)) continue;
-      void this.#run(due, (states, apply) => this.#fetch(leader, states, apply));
+    for (const session of this.#sessions.values()) {
+      const due = fetches.get(session) ?? [];
+      if (buffered.has(session) || session.waiting || due.length + session.members.size === 0) continue;
+      void this.#fetch(session, due);
     }
+  }
+
+  #route(state: PartitionState): FetchSession {
+    if (state.replica && state.replica.until <= now()) state.replica = undefined;
+    const endpoint = state.replica?.follower || this.#cluster.leader(state);
+    const rack = state.replica?.follower === '' ? '' : this.#settings.rack;
+    const key = `${endpoint} ${rack}`;
+    const session = this.#sessions.get(key) ?? new FetchSession(endpoint, rack, (left) => this.#active.add(left));
+    this.#sessions.set(key, session);
+    return session;
   }
 
   #drain(maxRecords: number): ConsumerRecord[] {
@@ -155,32 +194,75 @@ export class Fetcher {
     });
   }
 
-  async #fetch(endpoint: string, states: PartitionState[], apply: Apply): Promise<void> {
-    const { maxWaitMs, isolationLevel } = this.#settings;
-    const partitions = states.map((state) => ({
+  async #fetch(session: FetchSession, due: PartitionState[]): Promise<void> {
+    const { endpoint, rack } = session;
+    const added = due.slice(0, MAX_PARTITIONS_PER_REQUEST);
+    if (session.members.size + added.length > MAX_SESSION_PARTITIONS) session.reset();
+    const incremental = session.epoch > 0;
+    // Forwarded requests cannot have a session.
+    const direct = incremental || this.#cluster.reaches(endpoint);
+    const maxWaitMs = incremental && added.length < due.length ? 0 : this.#settings.maxWaitMs;
+    const partitions = added.map((state) => ({
       target: targetOf(state),
       topicId: state.topicId,
       offset: state.position as bigint,
     }));
-    this.#fetching.add(endpoint);
-    const response = await this.#cluster
-      .call(FetchService.method.fetch, { partitions, maxWaitMs, isolationLevel }, { endpoint, waitMs: maxWaitMs })
-      .finally(() => this.#fetching.delete(endpoint));
-    zip(states, response.partitions, apply, (state, { outcome }) => {
-      if (outcome.case !== 'data') return this.#reject(state, outcome.value);
-      this.#cluster.observeEpoch(state, outcome.value.leaderEpoch);
-      state.failures = 0;
-      state.fill(outcome.value.records?.records ?? [], outcome.value.nextOffset);
-      if (state.hasRecords) this.#ready.add(state);
-      if (state.hasRecords || states.length === MAX_PARTITIONS_PER_REQUEST) {
-        this.states.delete(nameOf(state));
-        this.add(state);
+    for (const state of added) this.#active.delete(state);
+    const consistency = rack ? FetchConsistency.FOLLOWER : FetchConsistency.LEADER;
+    const routing = { session: session.begin(added), noForward: true, rack, consistency };
+    const request = { partitions, maxWaitMs, isolationLevel: this.#settings.isolationLevel, ...(direct && routing) };
+    try {
+      const options = { endpoint, direct, waitMs: maxWaitMs };
+      this.#onFetched(session, await this.#cluster.call(FetchService.method.fetch, request, options));
+    } catch (thrown) {
+      // An eviction says nothing about the partitions, so the full request follows at once.
+      if (!incremental || !hasReason(thrown, 'FETCH_SESSION_NOT_FOUND')) {
+        const error = amend(thrown);
+        for (const state of session.members.values()) {
+          if (!fallBack(session, state, error)) this.#fail(state, error);
+        }
       }
-    });
+      session.reset();
+    }
+    this.#settings.changed();
+  }
+
+  #onFetched(session: FetchSession, response: FetchResponse): void {
+    const filled = [];
+    for (const { target, outcome } of response.partitions) {
+      const state = target && session.members.get(nameOf(target));
+      if (state) this.#applyFetched(session, state, outcome);
+      if (state?.hasRecords) filled.push(state);
+    }
+    session.accept(response.sessionId);
+    for (const state of filled) {
+      this.#ready.add(state);
+      this.#active.delete(state);
+      this.#active.add(state);
+    }
+  }
+
+  #applyFetched(session: FetchSession, state: PartitionState, outcome: FetchedPartition['outcome']): void {
+    if (outcome.case !== 'data') {
+      session.remove(state);
+      if (!fallBack(session, state, errorOf(state, outcome.value))) this.#reject(state, outcome.value);
+      return;
+    }
+    const { leaderEpoch, preferredReadReplica, records, nextOffset } = outcome.value;
+    this.#cluster.observeEpoch(state, leaderEpoch);
+    if (preferredReadReplica !== undefined) {
+      const follower = this.#cluster.endpoint(preferredReadReplica);
+      choose(state, follower === session.endpoint ? '' : follower);
+      return session.remove(state);
+    }
+    const { position } = state;
+    state.failures = 0;
+    state.fill(records?.records ?? [], nextOffset);
+    if (state.hasRecords || state.position !== position) session.remove(state);
   }
 
   #reject(state: PartitionState, rejection: PartitionError | undefined): void {
-    const error = rejection ? fromPartitionError(rejection) : amend(`The response has no result for ${nameOf(state)}`);
+    const error = errorOf(state, rejection);
     const { autoOffsetReset } = this.#settings;
     if (error.reason === 'OFFSET_OUT_OF_RANGE' && autoOffsetReset !== 'none') {
       const message = `Resetting ${nameOf(state)} from offset ${state.position} to ${autoOffsetReset}: ${error.message}`;
@@ -210,7 +292,7 @@ export class Fetcher {
   async #checkTopic(state: PartitionState): Promise<void> {
     if (this.#settings.subscribed()) return;
     try {
-      const { id, partitions } = await this.#cluster.confirm(state.topic, this.#cluster.deadline());
+      const { id, partitions } = await this.#cluster.confirm(state.topic, this.#cluster.limits());
       if (state.partition >= partitions) throw new BalsaError('UNKNOWN_PARTITION', `${nameOf(state)} no longer exists`);
       if (id === state.topicId) return;
       const message = `Topic ${state.topic} was deleted and created again, so the position in ${nameOf(state)} is reset`;
@@ -237,6 +319,24 @@ export function throwPending(state: PartitionState): void {
   const { error } = state;
   state.error = undefined;
   if (error) throw error;
+}
+
+function choose(state: PartitionState, follower: string): void {
+  state.replica = { follower, until: now() + (follower ? FOLLOWER_MS : LEADER_ONLY_MS) };
+}
+
+/**
+ * Returns true if the fetch is to be repeated without the rack. Only a leader's error may reset or fail the partition,
+ * and older brokers reject follower reads.
+ */
+function fallBack(session: FetchSession, state: PartitionState, error: BalsaError): boolean {
+  if (!session.rack || (!state.replica && error.retriable)) return false;
+  choose(state, '');
+  return true;
+}
+
+function errorOf(state: PartitionState, rejection: PartitionError | undefined): BalsaError {
+  return rejection ? fromPartitionError(rejection) : amend(`The response has no result for ${nameOf(state)}`);
 }
 
 function noOffset(state: PartitionState): BalsaError {

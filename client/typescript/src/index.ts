@@ -1,9 +1,10 @@
 export type { Acl, Quota } from './access.js';
 export { Admin } from './admin.js';
 export type { GroupDescription, NewTopic, PartitionLag, TopicDescription, TransactionDescription } from './admin.js';
+export type { Cancellable } from './cancellation.js';
 export { Consumer } from './consumer.js';
 export type { ConsumerOptions, RebalanceListener } from './consumer.js';
-export { BalsaError } from './errors.js';
+export { BalsaError, EndOffsetMismatchError } from './errors.js';
 export type { ErrorReason } from './errors.js';
 export type { ClientOptions, IsolationLevel, SecurityOptions } from './options.js';
 export { partitionForKey } from './partitioner.js';
@@ -17,6 +18,8 @@ export type {
   OffsetCommit,
   PartitionOffset,
   ProducerRecord,
+  RecordContent,
   RecordMetadata,
   TopicPartition,
 } from './records.js';
+export type { TransactionScope } from './transactions.js';

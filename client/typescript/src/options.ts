@@ -1,10 +1,13 @@
 import type { BalsaError } from './errors.js';
 import { IsolationLevel as WireIsolationLevel } from './gen/balsa/v1/common_pb.js';
+import { suggest } from './suggestion.js';
 
 /** Options of all clients. Times are in milliseconds. */
 export interface ClientOptions {
   /** `host:port` of one or more brokers, as an array or separated by commas. */
   bootstrapServers: string | readonly string[];
+  /** Names the client in quotas, groups, and the rules and verdicts of tests. Default: `balsa-typescript`. */
+  clientId?: string;
   /** Never connect to the addresses that brokers advertise. Set it behind a proxy or port forward. Default: false. */
   singleAddress?: boolean;
   /** Turns on TLS, and identifies the client. Default: plaintext. */
@@ -42,11 +45,15 @@ export function isolation(level: IsolationLevel = 'read_uncommitted'): WireIsola
     : WireIsolationLevel.READ_UNCOMMITTED;
 }
 
-/** The `typeof` of each option. */
-type OptionTypes<T> = Record<keyof T, 'string' | 'number' | 'boolean' | 'object' | 'function' | 'any'>;
+/** The result of `typeOf` for each option. */
+export type OptionTypes<T> = Record<
+  keyof T,
+  'string' | 'number' | 'bigint' | 'boolean' | 'object' | 'array' | 'function' | 'AbortSignal' | 'any'
+>;
 
 const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
   bootstrapServers: 'any',
+  clientId: 'string',
   singleAddress: 'boolean',
   security: 'object',
   requestTimeoutMs: 'number',
@@ -62,16 +69,35 @@ export function checkOptions<T extends ClientOptions>(
   checkTypes<ClientOptions>(options, { ...CLIENT_OPTIONS, ...own });
 }
 
-export function checkTypes<T extends object>(options: T, expected: OptionTypes<T>): void {
-  const types = new Map<string, string>(Object.entries(expected));
-  for (const [name, value] of Object.entries(options)) {
-    const type = types.get(name);
-    if (!type) throw new RangeError(`${name} is not an option; the options are ${[...types.keys()].join(', ')}`);
-    if (value != null && type !== 'any' && typeof value !== type) {
-      throw new RangeError(`${name} must be of type ${type}, not ${typeof value}`);
+export function checkTypes<T extends object>(options: T, expected: OptionTypes<T>, kind = 'an option'): void {
+  if (typeOf(options) !== 'object') {
+    throw new TypeError(`Expected an object { ${Object.keys(expected).join(', ')} }, not ${typeOf(options)}`);
+  }
+  for (const name of Object.keys(options) as (keyof T & string)[]) {
+    if (!Object.hasOwn(expected, name)) {
+      const known = Object.keys(expected);
+      const similar = suggest(name, known);
+      throw new RangeError(
+        `${name} is not ${kind}.${similar ? ` Did you mean ${similar}?` : ''} Known: ${known.join(', ')}`,
+      );
     }
+    if (options[name] != null && expected[name] !== 'any') checkType(name, options[name], expected[name]);
   }
 }
+
+export function checkType(name: string, value: unknown, type: string): void {
+  if (typeOf(value) !== type) throw new RangeError(`${name} must be of type ${type}, not ${typeOf(value)}`);
+}
+
+function typeOf(value: unknown): string {
+  if (typeof value !== 'object') return typeof value;
+  if (value === null) return 'null';
+  if (Array.isArray(value)) return 'array';
+  // Unlike instanceof, this accepts the signals of other realms, such as a test runner's.
+  return 'aborted' in value && 'addEventListener' in value ? 'AbortSignal' : 'object';
+}
+
+export const DEFAULT_CLIENT_ID = 'balsa-typescript';
 
 export const MAX_INT32 = 0x7fff_ffff;
 

@@ -1,4 +1,5 @@
 import type { BalsaError } from './errors.js';
+import type { FetchSession } from './fetch-session.js';
 import type { Record as WireRecord } from './gen/balsa/v1/common_pb.js';
 import { fromWire, type ConsumerRecord, type TopicPartition } from './records.js';
 
@@ -16,8 +17,11 @@ export class PartitionState implements TopicPartition {
   /** Where the last reset led. It stands in for a missing committed offset, so that a rewind skips no records. */
   resetOffset: bigint | undefined;
   paused = false;
-  /** True during a request for this partition, and during the backoff after a failed one. */
+  /** True during a lookup for this partition, and during the backoff after a failed request. */
   busy = false;
+  session: FetchSession | undefined;
+  /** A temporary choice of the follower at this address, or of the leader if it is empty. */
+  replica: { follower: string; until: number } | undefined;
   failures = 0;
   /** A failure that `poll` has yet to throw. */
   error: BalsaError | undefined;
@@ -39,6 +43,7 @@ export class PartitionState implements TopicPartition {
   }
 
   seek(position: PartitionState['position']): void {
+    this.session?.remove(this);
     this.position = position;
     this.resetOffset = undefined;
     this.version++;

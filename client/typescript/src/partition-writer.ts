@@ -1,10 +1,11 @@
+import { untilCancelled } from './cancellation.js';
 import type { Cluster } from './cluster.js';
-import { amend, BalsaError, hasReason } from './errors.js';
+import { amend, BalsaError, EndOffsetMismatchError, hasReason } from './errors.js';
 import { AckLevel, TimestampType, type Record as WireRecord } from './gen/balsa/v1/common_pb.js';
 import { ProduceService, type Appended } from './gen/balsa/v1/produce_pb.js';
 import { MAX_INT32 } from './options.js';
 import { nameOf, type RecordMetadata, type TopicPartition } from './records.js';
-import { now, SerialQueue, type Condition, type Semaphore } from './sync.js';
+import { now, SerialQueue, type Condition, type Limits, type Semaphore } from './sync.js';
 import type { Transaction } from './transaction.js';
 import { fromPartitionError } from './wire-errors.js';
 
@@ -13,7 +14,7 @@ const MAX_EPOCH = 0x7fff;
 export interface PendingRecord {
   readonly record: WireRecord;
   readonly bytes: number;
-  /** Called exactly once. Does not throw. */
+  /** Called exactly once, unless the record is withdrawn. Does not throw. */
   complete(outcome: RecordMetadata | BalsaError): void;
 }
 
@@ -31,10 +32,19 @@ export interface WriterContext {
   urgent(): boolean;
   /** Returns the producer's id; a new one if the current one is `exhausted`. */
   producerId(exhausted: bigint | undefined): Promise<bigint>;
+  /** Rejects if a broker might ignore a `Precondition`. */
+  requireConditionalAppend(): Promise<void>;
+}
+
+interface Precondition {
+  readonly expectedEndOffset: bigint;
+  /** Keeps a retry out of a topic that was created again. */
+  readonly topicId: string;
 }
 
 interface Batch {
-  readonly records: PendingRecord[];
+  /** Emptied when the delivery starts. */
+  readonly records: Set<PendingRecord>;
   readonly createdAt: number;
   bytes: number;
 }
@@ -49,6 +59,8 @@ export class PartitionWriter {
   #producerId: bigint | undefined;
   #epoch = 0;
   #sequence = 0;
+  /** The id at the first append. The application's offsets mean nothing in a recreated topic. */
+  #topicId: string | undefined;
 
   /** A writer with a transaction serves only that one. It never changes the epoch, which names the transaction. */
   constructor(target: TopicPartition, context: WriterContext, transaction: Transaction | undefined) {
@@ -59,15 +71,48 @@ export class PartitionWriter {
     this.#context = context;
   }
 
-  append(pending: PendingRecord): void {
+  /** Returns a function that withdraws the record without completing it, or returns false if it may have been sent. */
+  add(pending: PendingRecord): () => boolean {
     if (this.#open && this.#open.bytes + pending.bytes > this.#context.batchBytes) this.#seal();
     const batch = this.#open ?? this.#startBatch();
-    batch.records.push(pending);
+    batch.records.add(pending);
     batch.bytes += pending.bytes;
     if (batch.bytes >= this.#context.batchBytes) this.#seal();
+    return () => {
+      if (!batch.records.delete(pending)) return false;
+      batch.bytes -= pending.bytes;
+      if (batch.records.size === 0 && this.#open === batch) this.#seal();
+      return true;
+    };
   }
 
-  /** Resolves when all records appended so far have completed. */
+  /** Writes the records as a batch of their own, which is never split. Returns the offset after the last. */
+  append(records: WireRecord[], precondition: Precondition, signal: AbortSignal | undefined): Promise<bigint> {
+    const limits = { deadline: now() + this.#context.deliveryTimeoutMs, signal };
+    this.#seal();
+    return this.#batches.runUnlessCancelled(signal, async () => {
+      this.#topicId ??= precondition.topicId;
+      if (this.#topicId !== precondition.topicId) {
+        const message = `Topic ${this.#target.topic} was recreated. Discard its offsets, and use a new producer.`;
+        throw new BalsaError('UNKNOWN_TOPIC', message);
+      }
+      try {
+        return (await this.#write(records, limits, precondition)).baseOffset + BigInt(records.length);
+      } catch (thrown) {
+        const error = amend(thrown);
+        if (error.reason !== 'END_OFFSET_MISMATCH') throw error;
+        const endOffset = BigInt(error.metadata.end_offset!);
+        // A delayed attempt can still succeed only if the log has yet to reach the expected offset.
+        if (error.definitelyNotWritten || endOffset > precondition.expectedEndOffset) {
+          throw new EndOffsetMismatchError(error.message, endOffset, { ...error, definitelyNotWritten: true });
+        }
+        const message = `The partition ends at offset ${endOffset}. A delayed attempt may succeed at the expected one.`;
+        throw new BalsaError(error.reason, message, error);
+      }
+    });
+  }
+
+  /** Resolves when all records added so far have completed. */
   drained(): Promise<void> {
     return this.#batches.drained();
   }
@@ -78,13 +123,15 @@ export class PartitionWriter {
   }
 
   #startBatch(): Batch {
-    const batch: Batch = { records: [], createdAt: now(), bytes: 0 };
+    const batch: Batch = { records: new Set(), createdAt: now(), bytes: 0 };
     const { lingerMs, deliveryTimeoutMs, ready, urgent } = this.#context;
     void this.#batches.run(async () => {
       const sendAt = batch.createdAt + lingerMs;
       while (this.#open === batch && now() < sendAt && !urgent()) await ready.wait(sendAt);
       if (this.#open === batch) this.#open = undefined;
-      await this.#deliver(batch.records, batch.createdAt + deliveryTimeoutMs);
+      const records = [...batch.records];
+      batch.records.clear();
+      if (records.length > 0) await this.#deliver(records, batch.createdAt + deliveryTimeoutMs);
     });
     return (this.#open = batch);
   }
@@ -92,13 +139,14 @@ export class PartitionWriter {
   async #deliver(records: PendingRecord[], deadline: number): Promise<void> {
     let appended: Appended;
     try {
-      appended = await this.#write(records, deadline);
+      appended = await this.#write(
+        records.map(({ record }) => record),
+        { deadline },
+      );
     } catch (thrown) {
       const error = amend(thrown);
-      if (!error.definitelyNotWritten) {
-        // The next write fences this one, so it lands before the later records or never.
-        if (!this.#transaction) this.#bumpEpoch();
-      } else if (
+      if (
+        error.definitelyNotWritten &&
         records.length > 1 &&
         !error.abortable &&
         hasReason(error, 'RECORD_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP')
@@ -110,7 +158,6 @@ export class PartitionWriter {
       const outcome = this.#transaction?.fail(error) ?? error;
       return records.forEach((pending) => pending.complete(outcome));
     }
-    this.#sequence += records.length;
     const { baseOffset, appendTimeMs, timestampType } = appended;
     records.forEach(({ record, complete }, index) => {
       const brokerTime = timestampType === TimestampType.LOG_APPEND_TIME || record.timestampMs === 0n;
@@ -119,15 +166,28 @@ export class PartitionWriter {
     });
   }
 
-  #write(records: PendingRecord[], deadline: number): Promise<Appended> {
+  async #write(records: WireRecord[], limits: Limits, precondition?: Precondition): Promise<Appended> {
+    try {
+      const appended = await this.#sendWithRetries(records, limits, precondition);
+      this.#sequence += records.length;
+      return appended;
+    } catch (error) {
+      // The next write fences this one, so it lands before the later records or never.
+      if (!amend(error).definitelyNotWritten && !this.#transaction) this.#bumpEpoch();
+      throw error;
+    }
+  }
+
+  #sendWithRetries(records: WireRecord[], limits: Limits, precondition?: Precondition): Promise<Appended> {
     const { cluster, acks } = this.#context;
     const idempotent = acks === AckLevel.QUORUM;
     let mayBeWritten = false;
-    return cluster.retry(deadline, async () => {
+    return cluster.retry(limits, async () => {
+      if (precondition) await untilCancelled(this.#context.requireConditionalAppend(), limits.signal);
       if (this.#transaction) this.#transaction.throwIfFailed();
-      else if (idempotent) await this.#prepareSequence(records.length);
+      else if (idempotent) await this.#prepareSequence(records.length, limits.signal);
       try {
-        return await this.#send(records, deadline);
+        return await this.#send(records, limits, precondition);
       } catch (thrown) {
         const error = amend(thrown);
         mayBeWritten ||= !error.definitelyNotWritten;
@@ -139,18 +199,19 @@ export class PartitionWriter {
           throw amend(error, { retriable: true });
         }
         if (hasReason(error, 'UNKNOWN_TOPIC', 'UNKNOWN_PARTITION') && error.definitelyNotWritten) {
-          const { partitions } = await cluster.confirm(this.#target.topic, deadline);
-          throw amend(error, { retriable: this.#target.partition < partitions });
+          const { id, partitions } = await cluster.confirm(this.#target.topic, limits);
+          const isSameTopic = !precondition || precondition.topicId === id;
+          throw amend(error, { retriable: isSameTopic && this.#target.partition < partitions });
         }
         throw error;
       }
     });
   }
 
-  async #prepareSequence(count: number): Promise<void> {
+  async #prepareSequence(count: number, signal: AbortSignal | undefined): Promise<void> {
     if (this.#sequence + count > MAX_INT32) this.#bumpEpoch();
     if (this.#producerId !== undefined && this.#epoch <= MAX_EPOCH) return;
-    this.#producerId = await this.#context.producerId(this.#producerId);
+    this.#producerId = await untilCancelled(this.#context.producerId(this.#producerId), signal);
     this.#epoch = 0;
   }
 
@@ -159,10 +220,11 @@ export class PartitionWriter {
     this.#sequence = 0;
   }
 
-  async #send(records: PendingRecord[], deadline: number): Promise<Appended> {
+  async #send(records: WireRecord[], limits: Limits, precondition?: Precondition): Promise<Appended> {
+    const { deadline } = limits;
     const { cluster, acks, requests } = this.#context;
     const target = this.#target;
-    if (now() >= deadline || !(await requests.acquire(1, deadline))) {
+    if (now() >= deadline || !(await requests.acquire(1, limits))) {
       throw new BalsaError(
         'TIMEOUT',
         `The records for ${nameOf(target)} waited for earlier batches until deliveryTimeoutMs`,
@@ -172,7 +234,8 @@ export class PartitionWriter {
       const producerId = this.#producerId;
       const write = {
         target,
-        payload: { case: 'records' as const, value: { records: records.map(({ record }) => record) } },
+        ...precondition,
+        payload: { case: 'records' as const, value: { records } },
         producer:
           producerId === undefined
             ? undefined
@@ -180,7 +243,7 @@ export class PartitionWriter {
       };
       // The broker times out first, because its error says more than an expired call.
       const timeoutMs = Math.max(1, Math.floor(0.9 * Math.min(cluster.requestTimeoutMs, deadline - now())));
-      const options = { endpoint: cluster.leader(target), deadline };
+      const options = { endpoint: cluster.leader(target), ...limits };
       const transactionalId = this.#transaction?.producer.transactionalId;
       const { results } = await cluster
         .call(ProduceService.method.produce, { writes: [write], acks, timeoutMs, transactionalId }, options)

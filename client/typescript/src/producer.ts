@@ -1,15 +1,32 @@
-import { Cluster } from './cluster.js';
+import { cancelled, onAbort, signalOf, throwIfCancelled, untilCancelled, type Cancellable } from './cancellation.js';
+import { Cluster, type Topic } from './cluster.js';
 import { amend, BalsaError, closedError } from './errors.js';
 import { AckLevel } from './gen/balsa/v1/common_pb.js';
 import { ProduceService } from './gen/balsa/v1/produce_pb.js';
-import { checkOptions, duration, integer, MAX_INT32, oneOf, type ClientOptions } from './options.js';
+import { checkOptions, checkTypes, duration, integer, MAX_INT32, oneOf, type ClientOptions } from './options.js';
 import { PartitionWriter, type PendingRecord, type WriterContext } from './partition-writer.js';
 import { partitionForKey, StickyPartitioner } from './partitioner.js';
-import { MAX_REQUEST_BYTES, nameOf, sizeOf, toWire } from './records.js';
-import type { GroupOffsets, PartitionOffset, ProducerRecord, RecordMetadata, TopicPartition } from './records.js';
+import {
+  checkOffset,
+  checkPartition,
+  checkRecord,
+  CONTENT_FIELDS,
+  MAX_REQUEST_BYTES,
+  nameOf,
+  sizeOf,
+  toWire,
+} from './records.js';
+import type {
+  GroupOffsets,
+  PartitionOffset,
+  ProducerRecord,
+  RecordContent,
+  RecordMetadata,
+  TopicPartition,
+} from './records.js';
 import { Condition, now, Semaphore, SerialQueue } from './sync.js';
 import type { Transaction } from './transaction.js';
-import { Transactions } from './transactions.js';
+import { Transactions, type TransactionScope } from './transactions.js';
 import { writeTransaction } from './write-transaction.js';
 
 export interface ProducerOptions extends ClientOptions {
@@ -44,7 +61,7 @@ const ACK_LEVELS = { all: AckLevel.QUORUM, leader: AckLevel.LEADER, none: AckLev
 const MAX_REQUESTS_IN_FLIGHT = 64;
 
 /** A batching, idempotent producer. Records for one partition are written in the order of the calls, at most once. */
-export class Producer {
+export class Producer implements AsyncDisposable {
   readonly #cluster: Cluster;
   readonly #context: WriterContext;
   readonly #buffer: Semaphore;
@@ -55,6 +72,7 @@ export class Producer {
   readonly #transactions: Transactions | undefined;
   #producerId: bigint | undefined;
   #initializing: Promise<bigint> | undefined;
+  #supportsConditionalAppend = false;
   #flushes = 0;
   #unreported: { first: BalsaError; count: number; definitelyNotWritten: boolean } | undefined;
   #closing: Promise<void> | undefined;
@@ -89,12 +107,13 @@ export class Producer {
       ready: new Condition(),
       urgent: () => this.#flushes > 0 || this.#buffer.contended,
       producerId: (exhausted) => this.#initProducer(exhausted),
+      requireConditionalAppend: () => this.#requireConditionalAppend(),
     };
     const timeoutMs = integer('transactionTimeoutMs', options.transactionTimeoutMs ?? 60_000, 1, MAX_INT32);
     if (options.transactionalId === undefined) return;
     if (this.#context.acks !== AckLevel.QUORUM) throw new RangeError("transactionalId needs acks: 'all'");
-    this.#transactions = new Transactions(this.#cluster, options.transactionalId, timeoutMs, async () => {
-      await this.#drain();
+    this.#transactions = new Transactions(this.#cluster, options.transactionalId, timeoutMs, async (signal) => {
+      await untilCancelled(this.#drain(), signal);
       // The commit reports failed records, and sequences restart in each transaction.
       this.#unreported = undefined;
       this.#writers.clear();
@@ -104,12 +123,13 @@ export class Producer {
   /**
    * Writes a record and resolves when it is acknowledged. Concurrent calls share batches. If it rejects with a
    * `BalsaError`, `definitelyNotWritten` tells whether sending the record again could duplicate it.
+   * A `signal` withdraws a record that is still in the buffer. Once its batch is being sent, only the wait ends.
    */
-  send(record: ProducerRecord): Promise<RecordMetadata> {
+  send(record: ProducerRecord, options?: Cancellable): Promise<RecordMetadata> {
     return new Promise((resolve, reject) => {
-      this.#admit(record, (outcome) => (outcome instanceof BalsaError ? reject(outcome) : resolve(outcome))).catch(
-        reject,
-      );
+      const complete: PendingRecord['complete'] = (outcome) =>
+        outcome instanceof BalsaError ? reject(outcome) : resolve(outcome);
+      this.#admit(record, options, complete, reject).catch(reject);
     });
   }
 
@@ -117,9 +137,13 @@ export class Producer {
    * Resolves as soon as the record is in the buffer, and waits while the buffer is full. Await it in a loop for high
    * throughput with backpressure. If it rejects, the record was not accepted. Otherwise the outcome goes to the
    * callback; without one, the next `flush` or `close` rejects if the record failed.
+   * A `signal` has no effect on an accepted record.
    */
-  enqueue(record: ProducerRecord, callback?: DeliveryCallback): Promise<void> {
-    return this.#admit(record, (outcome) => {
+  enqueue(record: ProducerRecord, options?: Cancellable): Promise<void>;
+  enqueue(record: ProducerRecord, callback?: DeliveryCallback, options?: Cancellable): Promise<void>;
+  enqueue(record: ProducerRecord, second?: DeliveryCallback | Cancellable, third?: Cancellable): Promise<void> {
+    const [callback, options] = typeof second === 'function' ? [second, third] : [undefined, second ?? third];
+    return this.#admit(record, options, (outcome) => {
       try {
         if (!(outcome instanceof BalsaError)) callback?.(null, outcome);
         else if (callback) callback(outcome, undefined);
@@ -130,9 +154,45 @@ export class Producer {
     });
   }
 
-  /** Sends all batches now and waits until every earlier record has completed. See `enqueue` for its errors. */
-  async flush(): Promise<void> {
-    await this.#drain();
+  /**
+   * Writes the records atomically if the partition ends at `expectedEndOffset`, and returns the offset after the last
+   * of them. Otherwise it rejects with an `EndOffsetMismatchError`. The records form a batch of their own, after
+   * this producer's earlier records. Retries are idempotent, and a `signal` stops them. Needs `acks: 'all'`, and no
+   * `transactionalId`.
+   */
+  async append(
+    topic: string,
+    partition: number,
+    records: readonly RecordContent[],
+    expectedEndOffset: bigint,
+    options?: Cancellable,
+  ): Promise<bigint> {
+    if (this.#closing) throw closedError();
+    if (this.#transactions || this.#context.acks !== AckLevel.QUORUM) {
+      throw new BalsaError('ILLEGAL_STATE', "append needs a producer with acks: 'all' and without a transactionalId");
+    }
+    const signal = signalOf(options);
+    const target = checkPartition({ topic, partition });
+    checkOffset(expectedEndOffset, 'expectedEndOffset');
+    if (!records.length) throw new RangeError('append needs an array of at least one record');
+    for (const record of records) checkTypes(record, CONTENT_FIELDS, 'a field of an appended record');
+    const batch = records.map(toWire);
+    const bytes = batch.reduce((sum, record) => sum + sizeOf(record), 0);
+    return new Promise((resolve, reject) => {
+      this.#reserve(topic, partition, bytes, signal, ({ id }) => {
+        const appended = this.#writer(target, undefined).append(batch, { expectedEndOffset, topicId: id }, signal);
+        resolve(appended.finally(() => this.#buffer.release(bytes)));
+      }).catch(reject);
+    });
+  }
+
+  /**
+   * Sends all batches now and waits until every earlier record has completed. See `enqueue` for its errors. A `signal`
+   * ends only the wait: delivery continues, and the next `flush` or `close` reports its failures.
+   */
+  async flush(options?: Cancellable): Promise<void> {
+    const signal = signalOf(options);
+    await untilCancelled(this.#drain(), signal, () => true);
     if (!this.#unreported) return;
     const { first, count, definitelyNotWritten } = this.#unreported;
     this.#unreported = undefined;
@@ -141,46 +201,50 @@ export class Producer {
   }
 
   /** Fences earlier producers with this `transactionalId` and aborts their transaction. Call it once. */
-  async initTransactions(): Promise<void> {
-    await this.#transactional('initTransactions').init();
+  async initTransactions(options?: Cancellable): Promise<void> {
+    await this.#transactional('initTransactions').init(options);
   }
 
-  /** Opens a transaction, which all records need from now on. Any record that fails keeps it from committing. */
-  beginTransaction(): void {
-    this.#transactional('beginTransaction').begin();
+  /**
+   * Opens a transaction, which all records need from now on. Any record that fails or is cancelled keeps it from
+   * committing. With `await using`, the end of the block aborts the transaction unless it was committed.
+   */
+  beginTransaction(): TransactionScope {
+    return this.#transactional('beginTransaction').begin();
   }
 
   /** Adds a group's offsets to the open transaction. They are committed if and only if it commits. */
-  async sendOffsets(offsets: GroupOffsets): Promise<void> {
-    await this.#transactional('sendOffsets').sendOffsets(offsets);
+  async sendOffsets(offsets: GroupOffsets, options?: Cancellable): Promise<void> {
+    await this.#transactional('sendOffsets').sendOffsets(offsets, options);
   }
 
   /**
    * Flushes and commits. After an `abortable` error, abort. After a `fatal` one, close the producer. After a `TIMEOUT`
-   * that is neither, the outcome is unknown: call this method again.
+   * or `CANCELLED` that is neither, the outcome is unknown: call this method again.
    */
-  async commitTransaction(): Promise<void> {
-    await this.#transactional('commitTransaction').commit();
+  async commitTransaction(options?: Cancellable): Promise<void> {
+    await this.#transactional('commitTransaction').commit(options);
   }
 
-  /** Aborts, and fails the records that were not sent yet. After a `TIMEOUT`, call it again. */
-  async abortTransaction(): Promise<void> {
-    await this.#transactional('abortTransaction').abort();
+  /** Aborts, and fails the records that were not sent yet. After `TIMEOUT` or `CANCELLED`, call it again. */
+  async abortTransaction(options?: Cancellable): Promise<void> {
+    await this.#transactional('abortTransaction').abort(options);
   }
 
   /**
    * Commits the writes of a callback, or aborts them if the callback or the commit fails. If it rejects with an
-   * `abortable` error, no further abort is needed.
+   * `abortable` error, no further abort is needed. A `signal` cancels the commit, but the call still waits for the
+   * callback, whose later writes could otherwise join the next transaction, and for the abort.
    */
-  async transaction<T>(writes: () => T | Promise<T>): Promise<T> {
-    const transactions = this.#transactional('transaction');
-    transactions.begin();
+  async transaction<T>(writes: () => T | Promise<T>, options?: Cancellable): Promise<T> {
+    throwIfCancelled(signalOf(options));
+    const scope = this.#transactional('transaction').begin();
     try {
       const result = await writes();
-      await transactions.commit();
+      await scope.commit(options);
       return result;
     } catch (error) {
-      await transactions.abortIfOpen();
+      await scope[Symbol.asyncDispose]();
       throw error;
     }
   }
@@ -196,23 +260,34 @@ export class Producer {
     sequence: bigint,
     records: readonly ProducerRecord[],
     offsets?: GroupOffsets,
+    options?: Cancellable,
   ): Promise<PartitionOffset[]> {
     const transactions = this.#transactional('writeTransaction');
     transactions.checkUninitialized('writeTransaction');
-    return writeTransaction(this.#cluster, transactions.id, sequence, records, offsets);
+    return writeTransaction(this.#cluster, transactions.id, sequence, records, offsets, this.#cluster.limits(options));
   }
 
   /**
    * Aborts an open transaction, flushes and closes the connections. Records that are incomplete after `timeoutMs` fail
-   * with `CLOSED`.
+   * with `CLOSED`. A `signal` ends only the wait; call `close` again for the outcome.
    */
-  async close(timeoutMs = Infinity): Promise<void> {
+  close(options?: Cancellable): Promise<void>;
+  close(timeoutMs?: number, options?: Cancellable): Promise<void>;
+  async close(first: number | Cancellable = Infinity, second?: Cancellable): Promise<void> {
+    const [timeoutMs, options] = typeof first === 'object' ? [Infinity, first] : [first, second];
+    const signal = signalOf(options);
     const timer = setTimeout(() => this.#cluster.close(), Math.min(duration('timeoutMs', timeoutMs), MAX_INT32));
     this.#closing ??= Promise.resolve(this.#transactions?.abortIfOpen())
       .catch((error: unknown) => this.#cluster.warn(amend(error)))
       .then(() => this.flush())
       .finally(() => this.#cluster.close());
-    await this.#closing.finally(() => clearTimeout(timer));
+    const closed = this.#closing.finally(() => clearTimeout(timer));
+    await untilCancelled(closed, signal, () => true);
+  }
+
+  /** Closes the producer, and so never commits a transaction. It does not repeat the error of an earlier `close`. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await (this.#closing ? Promise.allSettled([this.#closing]) : this.close());
   }
 
   #transactional(method: string): Transactions {
@@ -229,64 +304,70 @@ export class Producer {
     this.#flushes--;
   }
 
-  async #admit(source: ProducerRecord, complete: PendingRecord['complete']): Promise<void> {
+  /** Validates and copies a record, and adds it to a batch. With `onCancelled`, the signal applies to it there too. */
+  async #admit(
+    source: ProducerRecord,
+    options: Cancellable | undefined,
+    complete: PendingRecord['complete'],
+    onCancelled?: (error: BalsaError) => void,
+  ): Promise<void> {
     if (this.#closing) throw closedError();
     const transaction = this.#transactions?.writable('send');
-    // The transaction fails before a commit can pass this record, even if the caller does not await it.
-    const fail = (error: unknown): never => {
-      const failure = transaction?.fail(error);
-      throw failure && error instanceof BalsaError ? failure : error;
+    const admit = () => {
+      const signal = signalOf(options);
+      const { topic, partition: explicit } = checkRecord(source);
+      const record = toWire(source);
+      const bytes = sizeOf(record);
+      return this.#reserve(topic, explicit, bytes, signal, ({ partitions }) => {
+        const { sticky } = this.#topic(topic);
+        const partition =
+          explicit ?? (record.hasKey ? partitionForKey(record.key, partitions) : sticky.next(bytes, partitions));
+        const withdraw = this.#writer({ topic, partition }, transaction).add({
+          record,
+          bytes,
+          complete: (outcome) => {
+            stopListening();
+            this.#buffer.release(bytes);
+            complete(outcome);
+          },
+        });
+        const stopListening = onAbort(onCancelled && signal, (aborted) => {
+          const withdrawn = withdraw();
+          if (withdrawn) this.#buffer.release(bytes);
+          const error = cancelled(aborted, withdrawn);
+          onCancelled?.(transaction?.fail(error) ?? error);
+        });
+      });
     };
-    let append: () => Promise<void>;
-    try {
-      append = this.#prepare(source, complete, transaction);
-    } catch (error) {
-      return fail(error);
-    }
-    // A record that waits for metadata or space must not be overtaken.
-    await this.#topic(source.topic).admissions.run(() => append().catch(fail));
+    await (transaction ? transaction.guard(admit) : admit());
   }
 
-  /** Validates and copies a record. Returns the task that adds it to a batch. */
-  #prepare(
-    source: ProducerRecord,
-    complete: PendingRecord['complete'],
-    transaction: Transaction | undefined,
-  ): () => Promise<void> {
-    const { topic, partition: explicit } = source;
-    if (typeof topic !== 'string') throw new TypeError('topic must be a string');
-    if (explicit !== undefined) integer('partition', explicit, 0, MAX_INT32);
-    const record = toWire(source);
-    const bytes = sizeOf(record);
+  /** Waits for metadata and buffer space, and calls `accept`, which must release the bytes later. */
+  #reserve(
+    topic: string,
+    partition: number | undefined,
+    bytes: number,
+    signal: AbortSignal | undefined,
+    accept: (metadata: Topic) => void,
+  ): Promise<void> {
     if (bytes > this.#maxRecordBytes) {
-      const message = `A record of ${bytes} bytes exceeds ${this.#maxRecordBytes}, the lower of bufferBytes and 8 MiB`;
+      const message = `A write of ${bytes} bytes exceeds ${this.#maxRecordBytes}, the lower of bufferBytes and 64 MiB`;
       throw new BalsaError('RECORD_TOO_LARGE', message);
     }
-    const deadline = now() + this.#maxBlockMs;
-    const { sticky } = this.#topic(topic);
-    return async () => {
-      const { partitions } = await this.#cluster
-        .topic(topic, deadline, { partition: explicit, create: true })
-        .catch((error) => {
-          throw amend(error, { definitelyNotWritten: true });
-        });
-      if (!(await this.#buffer.acquire(bytes, deadline, () => this.#context.ready.notifyAll()))) {
+    const limits = { deadline: now() + this.#maxBlockMs, signal };
+    // A record that waits must not be overtaken.
+    return this.#topic(topic).admissions.runUnlessCancelled(signal, async () => {
+      const metadata = await this.#cluster.topic(topic, limits, { partition, create: true }).catch((error) => {
+        throw amend(error, { definitelyNotWritten: true });
+      });
+      if (!(await this.#buffer.acquire(bytes, limits, () => this.#context.ready.notifyAll()))) {
         throw new BalsaError(
           'BUFFER_FULL',
           'The buffer stayed full for maxBlockMs. Check the cluster, or raise bufferBytes.',
         );
       }
-      const partition =
-        explicit ?? (record.hasKey ? partitionForKey(record.key, partitions) : sticky.next(bytes, partitions));
-      this.#writer({ topic, partition }, transaction).append({
-        record,
-        bytes,
-        complete: (outcome) => {
-          this.#buffer.release(bytes);
-          complete(outcome);
-        },
-      });
-    };
+      accept(metadata);
+    });
   }
 
   #recordFailure(error: BalsaError): void {
@@ -302,11 +383,21 @@ export class Producer {
     this.#initializing ??= this.#cluster
       .call(ProduceService.method.initProducer, {}, { deadline })
       .then(
-        ({ producerId }) => (this.#producerId = producerId),
+        ({ producerId, supportsConditionalAppend }) => {
+          this.#supportsConditionalAppend = supportsConditionalAppend;
+          return (this.#producerId = producerId);
+        },
         (error: unknown) => Promise.reject(amend(error, { definitelyNotWritten: true })),
       )
       .finally(() => (this.#initializing = undefined));
     return this.#initializing;
+  }
+
+  async #requireConditionalAppend(): Promise<void> {
+    // The cluster may have been upgraded since the last answer.
+    if (!this.#supportsConditionalAppend) await this.#initProducer(this.#producerId);
+    if (this.#supportsConditionalAppend) return;
+    throw new BalsaError('UNSUPPORTED_VERSION', 'append needs feature level 9. Run balsa cluster features --upgrade.');
   }
 
   #topic(name: string) {

@@ -1,6 +1,6 @@
 import { create } from '@bufbuild/protobuf';
 import { RecordSchema, type Record as WireRecord } from './gen/balsa/v1/common_pb.js';
-import { integer } from './options.js';
+import { checkType, checkTypes, integer, MAX_INT32 } from './options.js';
 
 /** Strings are encoded as UTF-8. */
 export type Bytes = Uint8Array | string;
@@ -34,10 +34,13 @@ export interface Header<Value = Buffer> {
   readonly value: Value | null;
 }
 
-export interface ProducerRecord {
+export interface ProducerRecord extends RecordContent {
   topic: string;
   /** Default: by the hash of the key; without a key, the partitions take turns. */
   partition?: number;
+}
+
+export interface RecordContent {
   /** An empty key is a key. */
   key?: Bytes | null;
   /** Null is a tombstone. */
@@ -60,12 +63,26 @@ export interface ConsumerRecord extends RecordMetadata {
 }
 
 /** Brokers reject a larger request at the transport, which would leave its outcome unknown. */
-export const MAX_REQUEST_BYTES = 8 << 20;
+export const MAX_REQUEST_BYTES = 64 << 20;
 /** An upper bound for the framing of a record or header, which also stands for its objects in the buffer. */
 const OVERHEAD_BYTES = 64;
 
+export const CONTENT_FIELDS = { key: 'any', value: 'any', headers: 'array', timestamp: 'number' } as const;
+export const PARTITION_FIELDS = { topic: 'string', partition: 'number' } as const;
+export const OFFSET_FIELDS = { ...PARTITION_FIELDS, offset: 'bigint' } as const;
+const RECORD_FIELDS = { ...PARTITION_FIELDS, ...CONTENT_FIELDS };
+
+/** Checks the field names and the destination. `toWire` checks the content. */
+export function checkRecord(record: ProducerRecord): ProducerRecord {
+  checkTypes(record, RECORD_FIELDS, 'a field of a record');
+  checkType('topic', record.topic, 'string');
+  if (record.partition !== undefined) integer('partition', record.partition, 0, MAX_INT32);
+  return record;
+}
+
 /** Copies the bytes, so that the caller may reuse its buffers while the record is retried. */
-export function toWire({ key, value, headers = [], timestamp = Date.now() }: ProducerRecord): WireRecord {
+export function toWire({ key, value, headers = [], timestamp = Date.now() }: RecordContent): WireRecord {
+  for (const header of headers) checkTypes(header, { key: 'string', value: 'any' }, 'a field of a header');
   return create(RecordSchema, {
     hasKey: key !== undefined && key !== null,
     key: copy('key', key ?? null),
@@ -92,12 +109,19 @@ export function fromWire({ topic, partition }: TopicPartition, record: WireRecor
   };
 }
 
-export function offsetsToWire({ groupId, offsets, member }: GroupOffsets) {
+export function offsetsToWire(source: GroupOffsets) {
+  checkTypes(source, { groupId: 'string', offsets: 'array', member: 'object' }, 'a field of group offsets');
+  const { groupId, offsets, member } = source;
+  if (member)
+    checkTypes(member, { memberId: 'string', memberEpoch: 'bigint', instanceId: 'string' }, 'a field of a member');
+  for (const entry of offsets) {
+    checkTypes(entry, { ...OFFSET_FIELDS, expected: 'bigint', topicId: 'string' }, 'a field of an offset');
+  }
   return {
     group: groupId,
     ...member,
     offsets: offsets.map((entry) => ({
-      target: targetOf(entry),
+      target: checkPartition(entry),
       topicId: entry.topicId,
       offset: checkOffset(entry.offset),
       expectedOffset: entry.expected === null ? -1n : entry.expected,
@@ -105,9 +129,15 @@ export function offsetsToWire({ groupId, offsets, member }: GroupOffsets) {
   };
 }
 
-export function checkOffset(offset: bigint): bigint {
+/** Returns a plain copy. Without this check, a missing `partition` would reach the broker as partition 0. */
+export function checkPartition({ topic, partition }: TopicPartition): TopicPartition {
+  checkType('topic', topic, 'string');
+  return { topic, partition: integer('partition', partition, 0, MAX_INT32) };
+}
+
+export function checkOffset(offset: bigint, name = 'offset'): bigint {
   if (typeof offset === 'bigint' && offset >= 0n && offset < 1n << 63n) return offset;
-  throw new RangeError(`offset must be a bigint from 0 to 2^63 - 1, not ${offset}`);
+  throw new RangeError(`${name} must be a bigint from 0 to 2^63 - 1, not ${offset}`);
 }
 
 export function sizeOf(record: WireRecord): number {
@@ -118,12 +148,12 @@ export function sizeOf(record: WireRecord): number {
 }
 
 /** Returns a plain copy without other properties. */
-export function targetOf({ topic, partition }: TopicPartition): TopicPartition {
+export function targetOf({ topic, partition = 0 }: { topic: string; partition?: number | undefined }): TopicPartition {
   return { topic, partition };
 }
 
 /** Returns `topic-partition`, for messages and map keys. */
-export function nameOf({ topic, partition }: TopicPartition): string {
+export function nameOf({ topic, partition = 0 }: { topic: string; partition?: number | undefined }): string {
   return `${topic}-${partition}`;
 }
 

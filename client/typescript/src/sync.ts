@@ -1,3 +1,4 @@
+import { cancelled, onAbort, throwIfCancelled } from './cancellation.js';
 import { MAX_INT32 } from './options.js';
 
 /** Milliseconds on a monotonic clock. All deadlines use it. */
@@ -5,19 +6,29 @@ export function now(): number {
   return performance.now();
 }
 
+/** When an operation gives up. */
+export interface Limits {
+  readonly deadline: number;
+  readonly signal?: AbortSignal;
+}
+
 /** A condition variable. Waiters may wake early, so they check their condition in a loop. */
 export class Condition {
   readonly #waiters = new Set<() => void>();
 
-  wait(deadline = Infinity): Promise<void> {
+  /** Also resolves when the signal aborts. */
+  wait(deadline = Infinity, signal?: AbortSignal): Promise<void> {
+    if (signal?.aborted) return Promise.resolve();
     return new Promise((resolve) => {
       const wake = () => {
         clearTimeout(timer);
+        stopListening();
         this.#waiters.delete(wake);
         resolve();
       };
       // Node.js replaces a delay above 2^31 - 1 with 1 ms.
       const timer = setTimeout(wake, Math.min(Math.max(Math.ceil(deadline - now()), 0), MAX_INT32));
+      const stopListening = onAbort(signal, wake);
       this.#waiters.add(wake);
     });
   }
@@ -44,6 +55,19 @@ export class SerialQueue {
     return result;
   }
 
+  /** Rejects at once and skips the task if the signal aborts before its turn. A running task watches the signal itself. */
+  runUnlessCancelled<T>(signal: AbortSignal | undefined, task: () => Promise<T>): Promise<T> {
+    if (!signal) return this.run(task);
+    return new Promise((resolve, reject) => {
+      const stopListening = onAbort(signal, () => reject(cancelled(signal)));
+      this.run(() => {
+        stopListening();
+        throwIfCancelled(signal);
+        return task();
+      }).then(resolve, reject);
+    });
+  }
+
   /** Resolves when the tasks submitted so far have finished. */
   drained(): Promise<void> {
     return this.#tail;
@@ -63,15 +87,16 @@ export class Semaphore {
     return this.#queue.size > 0;
   }
 
-  /** Resolves to false at the deadline. Calls `onBlocked` if it has to wait. */
-  async acquire(permits: number, deadline: number, onBlocked?: () => void): Promise<boolean> {
+  /** Resolves to false at the deadline, and rejects if cancelled. Calls `onBlocked` if it has to wait. */
+  async acquire(permits: number, { deadline, signal }: Limits, onBlocked?: () => void): Promise<boolean> {
     const turn = new Condition();
     this.#queue.add(turn);
     try {
       while (this.#head() !== turn || this.#free < permits) {
         if (now() >= deadline) return false;
         onBlocked?.();
-        await turn.wait(deadline);
+        await turn.wait(deadline, signal);
+        throwIfCancelled(signal);
       }
       this.#free -= permits;
       return true;

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { signalOf, untilCancelled, type Cancellable } from './cancellation.js';
 import type { Cluster } from './cluster.js';
 import { amend, BalsaError, hasReason } from './errors.js';
 import { OffsetService } from './gen/balsa/v1/offset_pb.js';
@@ -18,20 +19,32 @@ const STATES = {
 };
 type State = keyof typeof STATES;
 
+/** One transaction of a producer. It never affects a later one. */
+export interface TransactionScope extends AsyncDisposable {
+  /** See `Producer.commitTransaction`. */
+  commit(options?: Cancellable): Promise<void>;
+  /** See `Producer.abortTransaction`. */
+  abort(options?: Cancellable): Promise<void>;
+  /** Aborts, unless the transaction has ended or may have committed. It never commits. */
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
 /** The transactions of one producer. See transaction.proto for the protocol. */
 export class Transactions {
   readonly id: string;
   readonly #cluster: Cluster;
   readonly #timeoutMs: number;
-  readonly #drainRecords: () => Promise<void>;
+  readonly #drainRecords: (signal?: AbortSignal) => Promise<void>;
   readonly #instanceId = randomUUID();
-  readonly #requests = new SerialQueue();
+  readonly #offsetCommits = new SerialQueue();
+  /** The running commit or abort. */
+  readonly #ending = new SerialQueue();
   #state: State = 'new';
   #current: Transaction;
   #commitSequence = 0n;
 
   /** `drainRecords` waits until all records of the producer have completed. */
-  constructor(cluster: Cluster, id: string, timeoutMs: number, drainRecords: () => Promise<void>) {
+  constructor(cluster: Cluster, id: string, timeoutMs: number, drainRecords: (signal?: AbortSignal) => Promise<void>) {
     this.#cluster = cluster;
     this.id = id;
     this.#timeoutMs = timeoutMs;
@@ -45,21 +58,33 @@ export class Transactions {
     }
   }
 
-  async init(): Promise<void> {
+  async init(options?: Cancellable): Promise<void> {
+    const limits = this.#cluster.limits(options);
     this.checkUninitialized('initTransactions');
     this.#state = 'busy';
     const request = { transactionalId: this.id, transactionTimeoutMs: this.#timeoutMs, instanceId: this.#instanceId };
     try {
-      this.#advance(await this.#cluster.request(TransactionService.method.initTransactions, request));
+      this.#advance(await this.#cluster.request(TransactionService.method.initTransactions, request, limits));
     } catch (error) {
       this.#state = 'new';
-      throw amend(error, { fatal: !hasReason(error, 'TIMEOUT') });
+      throw amend(error, { fatal: !isInterruption(error) });
     }
   }
 
-  begin(): void {
+  begin(): TransactionScope {
     this.#require('beginTransaction', 'ready');
     this.#state = 'open';
+    const transaction = this.#current;
+    const end = async (method: 'commit' | 'abort', options?: Cancellable) => {
+      if (transaction !== this.#current)
+        throw new BalsaError('ILLEGAL_STATE', `${method} cannot be called after the transaction has ended`);
+      await this[method](options);
+    };
+    return {
+      commit: (options) => end('commit', options),
+      abort: (options) => end('abort', options),
+      [Symbol.asyncDispose]: () => this.abortIfOpen(transaction),
+    };
   }
 
   /** Returns the open transaction, if it still accepts writes. */
@@ -69,76 +94,75 @@ export class Transactions {
     return this.#current;
   }
 
-  async sendOffsets(offsets: GroupOffsets): Promise<void> {
+  async sendOffsets(offsets: GroupOffsets, options?: Cancellable): Promise<void> {
     const transaction = this.writable('sendOffsets');
-    const deadline = this.#cluster.deadline();
-    await this.#requests.run(async () => {
-      try {
-        if (offsets.offsets.length === 0) return;
-        const request = {
-          ...offsetsToWire(offsets),
-          transaction: transaction.producer,
-          commitSequence: ++this.#commitSequence,
-        };
-        await this.#cluster.request(OffsetService.method.commitOffsets, request, deadline);
-      } catch (error) {
-        const failure = transaction.fail(error);
-        throw error instanceof BalsaError ? failure : error;
-      }
-    });
-  }
-
-  async commit(): Promise<void> {
-    const isRetry = this.#require('commitTransaction', 'open', 'commitUnknown') === 'commitUnknown';
-    await this.#ending('open', async () => {
-      this.#current.throwIfFailed();
-      await this.#end(TransactionOutcome.COMMIT).catch((thrown: unknown) => {
-        const error = amend(thrown, isRetry ? { definitelyNotWritten: false } : {});
-        if (error.reason === 'TIMEOUT' && !error.definitelyNotWritten) {
-          this.#state = 'commitUnknown';
-          throw new BalsaError('TIMEOUT', `${error.message}. Call commitTransaction again.`, error);
-        }
-        throw hasReason(error, 'TIMEOUT', 'TRANSACTION_ABORTED')
-          ? this.#current.fail(amend(error, { definitelyNotWritten: true }))
-          : this.#current.fail(error, true);
+    await transaction.guard(() => {
+      const limits = this.#cluster.limits(options);
+      const request = {
+        ...offsetsToWire(offsets),
+        transaction: transaction.producer,
+        commitSequence: ++this.#commitSequence,
+      };
+      return this.#offsetCommits.runUnlessCancelled(limits.signal, async () => {
+        if (request.offsets.length > 0)
+          await this.#cluster.request(OffsetService.method.commitOffsets, request, limits);
       });
     });
   }
 
-  async abort(): Promise<void> {
-    this.#require('abortTransaction', 'open', 'abortUnknown');
-    this.#current.fail(new BalsaError('TRANSACTION_ABORTED', 'The application aborted the transaction'));
-    await this.#ending('abortUnknown', () =>
-      this.#end(TransactionOutcome.ABORT).catch((thrown: unknown) => {
-        const error = amend(thrown);
-        if (error.reason !== 'TIMEOUT') throw this.#current.fail(error, true);
-        throw new BalsaError('TIMEOUT', `${error.message}. Call abortTransaction again.`, error);
-      }),
-    );
-  }
-
-  /** Waits for a running commit or abort, and then aborts the transaction if it is still open. */
-  async abortIfOpen(): Promise<void> {
-    if (this.#state === 'busy') await this.#requests.drained();
-    if ((this.#state === 'open' || this.#state === 'abortUnknown') && !this.#current.isFatal) await this.abort();
-  }
-
-  /** Runs the action after all writes of the transaction. It leaves the state `otherwise` unless it sets another. */
-  #ending(otherwise: State, action: () => Promise<void>): Promise<void> {
-    this.#state = 'busy';
-    return this.#requests.run(async () => {
-      try {
-        await this.#drainRecords();
-        await action();
-      } finally {
-        if (this.#state === 'busy') this.#state = otherwise;
+  async commit(options?: Cancellable): Promise<void> {
+    const signal = signalOf(options);
+    const isRetry = this.#require('commitTransaction', 'open', 'commitUnknown') === 'commitUnknown';
+    await this.#end(TransactionOutcome.COMMIT, signal, (failure) => {
+      this.#state = 'open';
+      if (failure.abortable || failure.fatal) return failure;
+      const error = amend(failure, isRetry ? { definitelyNotWritten: false } : {});
+      if (isInterruption(error) && !error.definitelyNotWritten) {
+        this.#state = 'commitUnknown';
+        return callAgain('commitTransaction', error);
       }
+      return isInterruption(error) || error.reason === 'TRANSACTION_ABORTED'
+        ? this.#current.fail(amend(error, { definitelyNotWritten: true }))
+        : this.#current.fail(error, true);
     });
   }
 
-  async #end(outcome: TransactionOutcome): Promise<void> {
-    const request = { transaction: this.#current.producer, outcome };
-    this.#advance(await this.#cluster.request(TransactionService.method.endTransaction, request));
+  async abort(options?: Cancellable): Promise<void> {
+    const signal = signalOf(options);
+    this.#require('abortTransaction', 'open', 'abortUnknown');
+    this.#current.fail(new BalsaError('TRANSACTION_ABORTED', 'The application aborted the transaction'));
+    await this.#end(TransactionOutcome.ABORT, signal, (error) => {
+      this.#state = 'abortUnknown';
+      return isInterruption(error) ? callAgain('abortTransaction', error) : this.#current.fail(error, true);
+    });
+  }
+
+  /** Waits for a running commit or abort, and then aborts the transaction if it is still open. */
+  async abortIfOpen(transaction = this.#current): Promise<void> {
+    while (transaction === this.#current && this.#state === 'busy' && !this.#ending.idle) await this.#ending.drained();
+    if (transaction !== this.#current || transaction.isFatal) return;
+    if (this.#state === 'open' || this.#state === 'abortUnknown') await this.abort();
+  }
+
+  /** Ends the transaction after all of its writes. `onFailure` sets the state, and returns the error to throw. */
+  #end(
+    outcome: TransactionOutcome,
+    signal: AbortSignal | undefined,
+    onFailure: (error: BalsaError) => BalsaError,
+  ): Promise<void> {
+    this.#state = 'busy';
+    return this.#ending.run(async () => {
+      try {
+        await untilCancelled(this.#current.settled(), signal);
+        await this.#drainRecords(signal);
+        if (outcome === TransactionOutcome.COMMIT) this.#current.throwIfFailed();
+        const request = { transaction: this.#current.producer, outcome };
+        const limits = this.#cluster.limits({ signal });
+        this.#advance(await this.#cluster.request(TransactionService.method.endTransaction, request, limits));
+      } catch (error) {
+        throw onFailure(amend(error));
+      }
+    });
   }
 
   #advance(next: { producerId: bigint; producerEpoch: number }): void {
@@ -151,4 +175,13 @@ export class Transactions {
     if (allowed.includes(this.#state)) return this.#state;
     throw new BalsaError('ILLEGAL_STATE', `${method} cannot be called ${STATES[this.#state]}`);
   }
+}
+
+/** True if the client gave up on a request that it may repeat. */
+function isInterruption(error: unknown): boolean {
+  return hasReason(error, 'TIMEOUT', 'CANCELLED');
+}
+
+function callAgain(method: string, error: BalsaError): BalsaError {
+  return new BalsaError(error.reason, `${error.message}. Call ${method} again.`, error);
 }

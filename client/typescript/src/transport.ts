@@ -1,8 +1,9 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { Client, connectivityState, credentials, Metadata, type ClientUnaryCall } from '@grpc/grpc-js';
+import { cancelled, onAbort, throwIfCancelled, untilCancelled } from './cancellation.js';
 import { BalsaError, closedError } from './errors.js';
-import { MAX_INT32, type ClientOptions } from './options.js';
+import { DEFAULT_CLIENT_ID, MAX_INT32, type ClientOptions } from './options.js';
 import { Credentials } from './security.js';
 import { Condition, now } from './sync.js';
 import { fromStatus } from './wire-errors.js';
@@ -13,7 +14,7 @@ const CHANNEL_OPTIONS = {
   'grpc.keepalive_permit_without_calls': 1,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1_000,
-  'grpc.max_receive_message_length': 64 << 20,
+  'grpc.max_receive_message_length': 128 << 20,
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,
   // Brokers limit calls and memory per connection, so clients do not share one.
@@ -22,10 +23,14 @@ const CHANNEL_OPTIONS = {
 const CONNECT_POLL_MS = 10;
 /** How long other brokers take the requests of one that timed out but is still connected. */
 const AVOID_MS = 10_000;
+/** Headers are limited, and brokers ignore the rest. */
+const MAX_CLIENT_ID_CHARS = 256;
 
 export interface CallOptions {
   /** The preferred broker. If it is not connected, another broker forwards the request. */
   endpoint?: string;
+  /** Fails the call instead of sending it to another broker. */
+  direct?: boolean;
   /** The time that the broker may hold the request, in addition to the request timeout. */
   waitMs?: number;
   deadline?: number;
@@ -35,6 +40,7 @@ export interface CallOptions {
 /** Owns the connections, and sends each request once, to a connected broker. */
 export class Transport {
   readonly #bootstrap: readonly string[];
+  readonly #clientId: Buffer;
   readonly #singleAddress: boolean;
   readonly #credentials: Credentials | undefined;
   readonly #requestTimeoutMs: number;
@@ -54,6 +60,7 @@ export class Transport {
       throw new RangeError(`bootstrapServers must list brokers as host:port, not "${servers}"`);
     }
     this.#endpoints = this.#bootstrap;
+    this.#clientId = Buffer.from((options.clientId ?? DEFAULT_CLIENT_ID).slice(0, MAX_CLIENT_ID_CHARS));
     this.#singleAddress = options.singleAddress ?? false;
     this.#credentials = options.security ? new Credentials(options.security, warn) : undefined;
     this.#requestTimeoutMs = requestTimeoutMs;
@@ -63,16 +70,27 @@ export class Transport {
     if (!this.#singleAddress) this.#endpoints = [...new Set([...this.#bootstrap, ...endpoints])];
   }
 
+  /** Returns whether a request would reach this broker without being forwarded, and otherwise starts to connect. */
+  reaches(endpoint: string): boolean {
+    if (!endpoint || this.#singleAddress || this.#closed || (this.#avoidUntil.get(endpoint) ?? 0) > now()) return false;
+    return this.#client(endpoint).getChannel().getConnectivityState(true) === connectivityState.READY;
+  }
+
   async call<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    { endpoint: preferred, waitMs = 0, deadline = Infinity, signal }: CallOptions,
+    { endpoint: preferred, direct, waitMs = 0, deadline = Infinity, signal }: CallOptions,
   ): Promise<MessageShape<O>> {
+    this.#checkOpen(signal);
     const body = toBinary(method.input, create(method.input, request));
     const connectBy = Math.min(deadline, now() + this.#requestTimeoutMs);
-    const metadata = this.#credentials ? await this.#authenticate(this.#credentials, connectBy) : new Metadata();
+    const metadata = this.#credentials
+      ? await this.#authenticate(this.#credentials, connectBy, signal)
+      : new Metadata();
+    metadata.set('balsa-client-id-bin', this.#clientId);
     const [endpoint, client] = await this.#connect(preferred, connectBy, signal);
     this.#checkOpen(signal);
+    if (direct && endpoint !== preferred) throw new BalsaError('NETWORK', `The connection to ${preferred} was lost`);
     const timeoutMs = Math.min(deadline - now(), this.#requestTimeoutMs + waitMs, MAX_INT32);
     return new Promise((resolve, reject) => {
       const call = client.makeUnaryRequest(
@@ -84,9 +102,10 @@ export class Transport {
         { deadline: Date.now() + Math.ceil(timeoutMs) },
         (error, response) => {
           this.#calls.delete(call);
-          signal?.removeEventListener('abort', cancel);
+          stopListening();
           if (!error) return resolve(response!);
-          if (this.#closed || signal?.aborted) {
+          if (signal?.aborted) return reject(cancelled(signal, false));
+          if (this.#closed) {
             const message = 'The client was closed with a request in flight';
             return reject(new BalsaError('CLOSED', message, { definitelyNotWritten: false }));
           }
@@ -95,17 +114,16 @@ export class Transport {
           reject(failure);
         },
       );
-      const cancel = () => call.cancel();
       this.#calls.add(call);
-      signal?.addEventListener('abort', cancel);
+      const stopListening = onAbort(signal, () => call.cancel());
     });
   }
 
-  /** Waits, but rejects as soon as the client is closed. */
-  async sleep(ms: number): Promise<void> {
-    this.#checkOpen();
-    await this.#closing.wait(now() + ms);
-    this.#checkOpen();
+  /** Waits, but rejects as soon as the client is closed or the signal aborts. */
+  async sleep(ms: number, signal?: AbortSignal): Promise<void> {
+    this.#checkOpen(signal);
+    await this.#closing.wait(now() + ms, signal);
+    this.#checkOpen(signal);
   }
 
   close(): void {
@@ -116,7 +134,7 @@ export class Transport {
   }
 
   /** Switches to changed certificates, and returns the headers of a request. */
-  async #authenticate(credentials: Credentials, deadline: number): Promise<Metadata> {
+  async #authenticate(credentials: Credentials, deadline: number, signal?: AbortSignal): Promise<Metadata> {
     if (credentials.reload()) {
       // Requests in flight finish on their connections, which stay open until the next change.
       for (const client of this.#retired) client.close();
@@ -128,7 +146,7 @@ export class Transport {
       const fail = () => reject(new BalsaError('TIMEOUT', 'The token function did not return in time'));
       timer = setTimeout(fail, Math.max(1, deadline - now()));
     });
-    return Promise.race([credentials.metadata(), expired]).finally(() => clearTimeout(timer));
+    return untilCancelled(Promise.race([credentials.metadata(), expired]), signal).finally(() => clearTimeout(timer));
   }
 
   /** Only an established connection gets a request. A failure to connect is therefore a definite outcome. */
@@ -152,7 +170,7 @@ export class Transport {
         const message = `No broker is reachable at ${this.#endpoints.join(', ')}. Check bootstrapServers and the brokers.`;
         throw new BalsaError('NETWORK', message);
       }
-      await this.sleep(CONNECT_POLL_MS);
+      await this.sleep(CONNECT_POLL_MS, signal);
     }
   }
 
@@ -166,6 +184,7 @@ export class Transport {
   }
 
   #checkOpen(signal?: AbortSignal): void {
-    if (this.#closed || signal?.aborted) throw closedError();
+    throwIfCancelled(signal);
+    if (this.#closed) throw closedError();
   }
 }

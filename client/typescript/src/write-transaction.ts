@@ -2,10 +2,10 @@ import type { Cluster } from './cluster.js';
 import { BalsaError } from './errors.js';
 import type { Record as WireRecord } from './gen/balsa/v1/common_pb.js';
 import { TransactionService } from './gen/balsa/v1/transaction_pb.js';
-import { integer, MAX_INT32 } from './options.js';
 import { partitionForKey } from './partitioner.js';
-import { MAX_REQUEST_BYTES, nameOf, offsetsToWire, sizeOf, toWire } from './records.js';
+import { checkRecord, MAX_REQUEST_BYTES, nameOf, offsetsToWire, sizeOf, toWire } from './records.js';
 import type { GroupOffsets, PartitionOffset, ProducerRecord, TopicPartition } from './records.js';
+import type { Limits } from './sync.js';
 
 /** Implements `Producer.writeTransaction`. The same arguments must yield the same request, so that retries match. */
 export async function writeTransaction(
@@ -14,23 +14,24 @@ export async function writeTransaction(
   sequence: bigint,
   sources: readonly ProducerRecord[],
   offsets: GroupOffsets | undefined,
+  limits: Limits,
 ): Promise<PartitionOffset[]> {
   if (typeof sequence !== 'bigint' || sequence < 1n || sequence >= 1n << 63n) {
     throw new RangeError(`sequence must be a bigint from 1 to 2^63 - 1, not ${sequence}`);
   }
-  const deadline = cluster.deadline();
-  const records = sources.map((source) => ({
+  const commit = offsets && offsetsToWire(offsets);
+  const records = sources.map(checkRecord).map((source) => ({
     topic: source.topic,
-    explicit: source.partition === undefined ? undefined : integer('partition', source.partition, 0, MAX_INT32),
+    explicit: source.partition,
     record: toWire({ ...source, timestamp: source.timestamp ?? 0 }),
   }));
   if (records.reduce((bytes, { record }) => bytes + sizeOf(record), 0) > MAX_REQUEST_BYTES) {
-    throw new BalsaError('RECORD_TOO_LARGE', 'The request exceeds 8 MiB. Use initTransactions and enqueue instead.');
+    throw new BalsaError('RECORD_TOO_LARGE', 'The request exceeds 64 MiB. Use initTransactions and enqueue instead.');
   }
   const writes = new Map<string, { index: number; target: TopicPartition; batch: WireRecord[] }>();
   const places = [];
   for (const { topic, explicit, record } of records) {
-    const { partitions } = await cluster.topic(topic, deadline, { partition: explicit, create: true });
+    const { partitions } = await cluster.topic(topic, limits, { partition: explicit, create: true });
     const partition =
       explicit ?? (record.hasKey ? partitionForKey(record.key, partitions) : Number(sequence % BigInt(partitions)));
     const target = { topic, partition };
@@ -45,11 +46,11 @@ export async function writeTransaction(
       target,
       payload: { case: 'records' as const, value: { records: batch } },
     })),
-    offsets: offsets?.offsets.length ? offsetsToWire(offsets) : undefined,
+    offsets: commit?.offsets.length ? commit : undefined,
     // The broker times out first, and so aborts an attempt that it cannot finish.
     timeoutMs: Math.ceil(0.9 * cluster.requestTimeoutMs),
   };
-  const response = await cluster.request(TransactionService.method.writeTransaction, request, deadline);
+  const response = await cluster.request(TransactionService.method.writeTransaction, request, limits);
   return places.map(({ write, delta }) => ({
     ...write.target,
     offset: response.writes[write.index]!.baseOffset + delta,

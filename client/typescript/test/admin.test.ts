@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TopicService } from '../src/gen/balsa/v1/topic_pb.js';
-import { Admin, Consumer, Producer } from '../src/index.js';
+import { Admin } from '../src/index.js';
 import { CONNECTION_LOST, Fixture } from './support.js';
 
 test('topic options, time lookups and groups', async (t) => {
@@ -10,6 +10,8 @@ test('topic options, time lookups and groups', async (t) => {
   await admin.alterTopic(topic, { 'retention.ms': '-1', 'retention.bytes': null });
   const { configs } = await admin.describeTopic(topic);
   assert.deepEqual([configs['retention.ms'], configs['retention.bytes']], ['-1', '-1']);
+
+  await assert.rejects(admin.createTopic(`${topic}-2`, { configs: { 'retention.mss': '1' } }), /retention\.ms\b/);
 
   const producer = fixture.producer();
   const start = Date.now();
@@ -21,15 +23,6 @@ test('topic options, time lookups and groups', async (t) => {
   assert.ok((await admin.listGroups()).includes(topic));
   await admin.deleteGroup(topic);
   assert.deepEqual(await admin.groupOffsets(topic), []);
-});
-
-test('unknown and mistyped options are rejected', () => {
-  const create = (client: new (options: any) => unknown, options: object) => () =>
-    new client({ bootstrapServers: 'localhost:1', ...options });
-  assert.throws(create(Admin, { timeout: 1 }), /timeout is not an option/);
-  assert.throws(create(Producer, { compression: 'gzip' }), /compression is not an option/);
-  assert.throws(create(Consumer, { enableAutoCommit: false }), /enableAutoCommit is not an option.*autoCommit/);
-  assert.throws(create(Consumer, { autoCommit: 'false' }), /autoCommit must be of type boolean/);
 });
 
 test('a change with an unknown outcome is not repeated', async (t) => {

@@ -56,6 +56,7 @@ const STREAMS: Record<string, (consumer: Consumer, sink: Writable) => Promise<vo
   'Readable.from': (consumer, sink) => pipeline(Readable.from(consumer), sink),
   'Readable.from with a generator': (consumer, sink) => pipeline(Readable.from(passThrough(consumer)), sink),
   pipeline: (consumer, sink) => pipeline(consumer, sink),
+  'pipeline with records()': (consumer, sink) => pipeline(consumer.records(), sink),
   'pipeline with a generator': (consumer, sink) => pipeline(consumer, passThrough, sink),
 };
 

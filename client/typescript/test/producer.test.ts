@@ -131,3 +131,15 @@ test('a producer continues in a recreated topic', async (t) => {
   await producer.send({ ...fixture.first, value: 'new' });
   assert.deepEqual(await fixture.log(), ['new']);
 });
+
+test('disposal flushes, and reports a failed record', async (t) => {
+  const fixture = await Fixture.start(t, { configs: { 'max.message.bytes': '2000' } });
+  await assert.rejects(
+    async () => {
+      await using producer = fixture.producer({ lingerMs: 60_000 });
+      for (const value of ['a', 'x'.repeat(5_000)]) await producer.enqueue({ ...fixture.first, value });
+    },
+    { reason: 'RECORD_TOO_LARGE' },
+  );
+  assert.deepEqual(await fixture.log(), ['a']);
+});

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
@@ -11,9 +12,16 @@ import { ProduceService } from '../src/gen/balsa/v1/produce_pb.js';
 import { TopicService } from '../src/gen/balsa/v1/topic_pb.js';
 import { TransactionService } from '../src/gen/balsa/v1/transaction_pb.js';
 import { Admin, Consumer, Producer } from '../src/index.js';
-import type { BalsaError, ConsumerOptions, ConsumerRecord, NewTopic, ProducerOptions } from '../src/index.js';
+import type {
+  BalsaError,
+  Cancellable,
+  ConsumerOptions,
+  ConsumerRecord,
+  NewTopic,
+  ProducerOptions,
+} from '../src/index.js';
 
-const broker = process.env.BALSA_BOOTSTRAP?.split(',')[0] ?? '127.0.0.1:9092';
+export const broker = process.env.BALSA_BOOTSTRAP?.split(',')[0] ?? '127.0.0.1:9092';
 const SERVICES = [
   FetchService,
   GroupService,
@@ -156,3 +164,41 @@ export async function pollUntil(
 export async function read(consumer: Consumer, count: number): Promise<string[]> {
   return (await pollUntil(consumer, (records) => records.length >= count)).map(({ value }) => String(value));
 }
+
+/** Holds the next request of a method before or after its effect, until `release`. Later requests pass. */
+export function hold<I extends DescMessage, O extends DescMessage>(
+  fixture: Fixture,
+  method: DescMethodUnary<I, O>,
+  what: 'request' | 'response' = 'request',
+): { reached: Promise<void>; release: () => void } {
+  const [reached, released] = [latch(), latch()];
+  fixture.intercept(method, async (_, forward) => {
+    const response = what === 'response' ? await forward() : undefined;
+    fixture.intercept(method);
+    reached.open();
+    await released.opened;
+    return (response ?? (await forward())) as MessageInitShape<O>;
+  });
+  return { reached: reached.opened, release: released.open };
+}
+
+/** Cancels a call when `when` resolves, and checks its error. */
+export async function cancel(
+  call: (options: Cancellable) => Promise<unknown>,
+  when: Promise<unknown>,
+  expected: Partial<BalsaError>,
+): Promise<void> {
+  const controller = new AbortController();
+  await Promise.all([
+    assert.rejects(call({ signal: controller.signal }), {
+      name: 'AbortError',
+      reason: 'CANCELLED',
+      cause: 'enough',
+      ...expected,
+    }),
+    when.then(() => controller.abort('enough')),
+  ]);
+}
+
+export const NO_EFFECT = { definitelyNotWritten: true };
+export const UNKNOWN = { definitelyNotWritten: false };

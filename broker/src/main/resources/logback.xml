@@ -21,8 +21,8 @@
   <!-- Independent of BALSA_LOG_LEVEL. -->
   <logger name="balsa.audit" level="INFO"/>
 
-  <!-- The clients of the kafka chaos workload log every fault. Their errors are in the history. -->
-  <logger name="org.apache.kafka" level="${BALSA_KAFKA_CLIENT_LOG_LEVEL:-OFF}"/>
+  <!-- The clients of the kafka chaos workload would log every fault, so `balsa chaos` turns this off. -->
+  <logger name="org.apache.kafka" level="${BALSA_KAFKA_CLIENT_LOG_LEVEL:-ERROR}"/>
 
   <root level="${BALSA_LOG_LEVEL:-info}">
     <appender-ref ref="lines"/>

@@ -18,6 +18,7 @@ import dev.balsa.client.consumer.ConsumerRecord;
 import dev.balsa.client.consumer.NoOffsetForPartitionException;
 import dev.balsa.client.consumer.OffsetAndMetadata;
 import dev.balsa.client.producer.BalsaProducer;
+import dev.balsa.client.producer.EndOffsetMismatchException;
 import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.producer.RecordMetadata;
 import dev.balsa.client.serialization.ByteArrayDeserializer;
@@ -51,6 +52,7 @@ public final class Driver {
             Map.entry("transaction_timeout_ms", "transaction.timeout.ms"),
             Map.entry("group", "group.id"),
             Map.entry("auto_offset_reset", "auto.offset.reset"),
+            Map.entry("client_rack", "client.rack"),
             Map.entry("isolation_level", "isolation.level"),
             Map.entry("session_timeout_ms", "session.timeout.ms"),
             Map.entry("heartbeat_interval_ms", "heartbeat.interval.ms"));
@@ -170,6 +172,9 @@ public final class Driver {
                 case "flush" -> {
                     return flush();
                 }
+                case "append" -> {
+                    return append(command);
+                }
                 case "init_transactions" -> producer.initTransactions();
                 case "begin_transaction" -> producer.beginTransaction();
                 case "send_offsets" -> sendOffsets(((ConsumerClient) clients.get(text(command, "consumer"))).consumer);
@@ -187,7 +192,16 @@ public final class Driver {
             producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata());
         }
 
-        private void send(JsonObject record) {
+        private long append(JsonObject command) {
+            String topic = text(command, "topic");
+            List<ProducerRecord<byte[], byte[]>> records = command.getAsJsonArray("records").asList().stream()
+                    .map(record -> toRecord(topic, record.getAsJsonObject()))
+                    .toList();
+            long expected = command.get("expected_end_offset").getAsLong();
+            return producer.append(topic, number(command, "partition"), records, expected) - records.size();
+        }
+
+        private static ProducerRecord<byte[], byte[]> toRecord(String topic, JsonObject record) {
             List<Header> headers = new ArrayList<>();
             if (record.has("headers")) {
                 for (JsonElement header : record.getAsJsonArray("headers")) {
@@ -195,14 +209,18 @@ public final class Driver {
                     headers.add(new Header(pair.get(0).getAsString(), decode(pair.get(1))));
                 }
             }
+            return new ProducerRecord<>(
+                    topic,
+                    record.has("partition") ? number(record, "partition") : null,
+                    record.has("timestamp") ? record.get("timestamp").getAsLong() : null,
+                    decode(record.get("key")),
+                    decode(record.get("value")),
+                    headers);
+        }
+
+        private void send(JsonObject record) {
             try {
-                futures.add(producer.send(new ProducerRecord<>(
-                        text(record, "topic"),
-                        record.has("partition") ? number(record, "partition") : null,
-                        record.has("timestamp") ? record.get("timestamp").getAsLong() : null,
-                        decode(record.get("key")),
-                        decode(record.get("value")),
-                        headers)));
+                futures.add(producer.send(toRecord(text(record, "topic"), record)));
             } catch (BalsaException | IllegalStateException e) {
                 futures.add(CompletableFuture.failedFuture(e));
             }
@@ -339,8 +357,11 @@ public final class Driver {
             return Map.of("error", Map.of("reason", "ILLEGAL_STATE", "message", thrown.toString()));
         }
         String reason = e instanceof NoOffsetForPartitionException ? "NO_OFFSET" : e.reason();
-        Object error =
-                Map.of("reason", reason, "message", e.getMessage(), "definitely_not_written", e.definitelyNotWritten());
+        Map<String, Object> error = new HashMap<>(Map.of("reason", reason, "message", e.getMessage()));
+        error.put("definitely_not_written", e.definitelyNotWritten());
+        if (e instanceof EndOffsetMismatchException mismatch) {
+            error.put("end_offset", mismatch.endOffset());
+        }
         return Map.of("error", error);
     }
 

@@ -1,5 +1,6 @@
-"""The conformance driver of the Python client. See client/conformance/README.md."""
+"""The conformance driver of the Python client, or with --asyncio of balsa.aio. See client/conformance/README.md."""
 
+import asyncio
 import base64
 import json
 import logging
@@ -7,9 +8,29 @@ import sys
 from concurrent.futures import Future
 from dataclasses import asdict, astuple
 
-from balsa import Acl, Admin, BalsaError, Consumer, GroupOffsets, Producer, ProducerRecord, Security, TopicPartition
+import balsa.aio
+from balsa import Acl, BalsaError, GroupOffsets, ProducerRecord, Record, Security, TopicPartition
 
+ASYNCIO = "--asyncio" in sys.argv
 drivers = {}
+
+
+class Blocking:
+    """Gives a blocking client awaitable methods, so that one driver serves both APIs."""
+
+    def __init__(self, client):
+        self.client = client
+
+    def __getattr__(self, name):
+        async def call(*arguments, **options):
+            return getattr(self.client, name)(*arguments, **options)
+
+        return call
+
+
+def create(kind, bootstrap, **options):
+    client = getattr(balsa.aio if ASYNCIO else balsa, kind)(bootstrap, **options)
+    return client if ASYNCIO else Blocking(client)
 
 
 def decode(text):
@@ -20,77 +41,84 @@ def encode(data):
     return None if data is None else base64.b64encode(data).decode()
 
 
+def headers(record):
+    return [(name, decode(value)) for name, value in record.get("headers", ())]
+
+
 def seconds(options):
     return {name.removesuffix("_ms"): value / 1000 for name, value in options.items()}
 
 
 def failure(error):
     fields = {"reason": error.reason, "message": error.message, "definitely_not_written": error.definitely_not_written}
+    if isinstance(error, balsa.EndOffsetMismatchError):
+        fields["end_offset"] = error.end_offset
     return {"error": fields}
 
 
 class AdminDriver:
     def __init__(self, bootstrap, single_address=False, security=None):
-        self.client = Admin(bootstrap, single_address=single_address, security=security)
+        self.client = create("Admin", bootstrap, single_address=single_address, security=security)
         self.principal = self.client.principal
         self.list_users = self.client.list_users
 
-    def create_topic(self, topic, partitions, configs=None):
-        self.client.create_topic(topic, partitions, configs=configs)
+    async def create_topic(self, topic, partitions, configs=None):
+        await self.client.create_topic(topic, partitions, configs=configs)
 
-    def delete_topic(self, topic):
-        self.client.delete_topic(topic)
+    async def delete_topic(self, topic):
+        await self.client.delete_topic(topic)
 
-    def add_partitions(self, topic, partitions):
-        self.client.add_partitions(topic, partitions)
+    async def add_partitions(self, topic, partitions):
+        await self.client.add_partitions(topic, partitions)
 
-    def list_topics(self):
-        return self.client.list_topics()
+    async def list_topics(self):
+        return await self.client.list_topics()
 
-    def describe_topic(self, topic):
-        return {"partitions": self.client.describe_topic(topic).partitions}
+    async def describe_topic(self, topic):
+        return {"partitions": (await self.client.describe_topic(topic)).partitions}
 
-    def end_offset(self, topic, partition):
-        return self.client.end_offset(TopicPartition(topic, partition))
+    async def end_offset(self, topic, partition):
+        return await self.client.end_offset(TopicPartition(topic, partition))
 
-    def group_offsets(self, group):
-        return [[*partition, offset] for partition, offset in self.client.group_offsets(group).items()]
+    async def group_offsets(self, group):
+        return [[*partition, offset] for partition, offset in (await self.client.group_offsets(group)).items()]
 
-    def list_transactions(self):
-        return [each.transactional_id for each in self.client.list_transactions()]
+    async def list_transactions(self):
+        return [each.transactional_id for each in await self.client.list_transactions()]
 
-    def describe_transaction(self, transactional_id):
-        found = self.client.describe_transaction(transactional_id)
+    async def describe_transaction(self, transactional_id):
+        found = await self.client.describe_transaction(transactional_id)
         return {"open": found.state == "ONGOING", "partitions": found.partitions}
 
-    def abort_transaction(self, transactional_id):
-        self.client.abort_transaction(transactional_id)
+    async def abort_transaction(self, transactional_id):
+        await self.client.abort_transaction(transactional_id)
 
-    def set_user(self, user, password):
-        self.client.set_user(user, password)
+    async def set_user(self, user, password):
+        await self.client.set_user(user, password)
 
-    def delete_user(self, user):
-        self.client.delete_user(user)
+    async def delete_user(self, user):
+        await self.client.delete_user(user)
 
-    def create_acls(self, acls):
-        self.client.create_acls(Acl(**acl) for acl in acls)
+    async def create_acls(self, acls):
+        await self.client.create_acls(Acl(**acl) for acl in acls)
 
-    def delete_acls(self, acls):
-        self.client.delete_acls(Acl(**acl) for acl in acls)
+    async def delete_acls(self, acls):
+        await self.client.delete_acls(Acl(**acl) for acl in acls)
 
-    def list_acls(self, principal):
-        return [asdict(acl) for acl in self.client.list_acls(principal)]
+    async def list_acls(self, principal):
+        return [asdict(acl) for acl in await self.client.list_acls(principal)]
 
-    def set_quota(self, principal, produce=None, fetch=None):
-        self.client.set_quota(principal, produce_bytes_per_second=produce, fetch_bytes_per_second=fetch)
+    async def set_quota(self, principal, produce=None, fetch=None):
+        await self.client.set_quota(principal, produce_bytes_per_second=produce, fetch_bytes_per_second=fetch)
 
-    def list_quotas(self):
-        return {principal: astuple(quota) for principal, quota in self.client.list_quotas().items()}
+    async def list_quotas(self):
+        return {principal: astuple(quota) for principal, quota in (await self.client.list_quotas()).items()}
 
 
 class ProducerDriver:
     def __init__(self, bootstrap, single_address=False, security=None, transactional_id=None, **durations):
-        self.client = Producer(
+        self.client = create(
+            "Producer",
             bootstrap,
             single_address=single_address,
             security=security,
@@ -103,11 +131,11 @@ class ProducerDriver:
         self.commit_transaction = self.client.commit_transaction
         self.abort_transaction = self.client.abort_transaction
 
-    def send_offsets(self, consumer):
-        self.client.send_offsets(drivers[consumer].client.group_offsets())
+    async def send_offsets(self, consumer):
+        await self.client.send_offsets(await drivers[consumer].client.group_offsets())
 
-    def write_transaction(self, sequence, records, group, offsets):
-        written = self.client.write_transaction(
+    async def write_transaction(self, sequence, records, group, offsets):
+        written = await self.client.write_transaction(
             sequence,
             [ProducerRecord(each["topic"], decode(each["value"]), partition=each["partition"]) for each in records],
             GroupOffsets(
@@ -118,15 +146,22 @@ class ProducerDriver:
         )
         return [[each.partition, each.offset] for each in written]
 
-    def send(self, records):
+    async def append(self, topic, partition, records, expected_end_offset):
+        batch = [
+            Record(decode(each["value"]), decode(each["key"]), headers(each), each.get("timestamp", 0))
+            for each in records
+        ]
+        return await self.client.append(topic, partition, batch, expected_end_offset=expected_end_offset) - len(batch)
+
+    async def send(self, records):
         for record in records:
             try:
-                future = self.client.send(
+                future = await self.client.send(
                     record["topic"],
                     decode(record["value"]),
                     key=decode(record["key"]),
                     partition=record.get("partition"),
-                    headers=[(name, decode(value)) for name, value in record.get("headers", ())],
+                    headers=headers(record),
                     timestamp_ms=record.get("timestamp"),
                 )
             except BalsaError as error:
@@ -134,12 +169,13 @@ class ProducerDriver:
                 future.set_exception(error)
             self.futures.append(future)
 
-    def flush(self):
-        self.client.flush()
+    async def flush(self):
+        await self.client.flush()
         futures, self.futures = self.futures, []
+        assert all(future.done() for future in futures)
         return [
             failure(future.exception())
-            if future.exception(timeout=0)
+            if future.exception()
             else {"partition": future.result().partition, "offset": future.result().offset}
             for future in futures
         ]
@@ -155,9 +191,11 @@ class ConsumerDriver:
         security=None,
         commit_on_revoke=False,
         isolation_level="read_uncommitted",
+        client_rack="",
         **durations,
     ):
-        self.client = Consumer(
+        self.client = create(
+            "Consumer",
             bootstrap,
             group=group,
             single_address=single_address,
@@ -165,40 +203,41 @@ class ConsumerDriver:
             auto_offset_reset=auto_offset_reset,
             auto_commit_interval=None,
             isolation_level=isolation_level,
+            client_rack=client_rack,
             **seconds(durations),
         )
         self.commit_on_revoke = commit_on_revoke
         self.events = []
 
-    def subscribe(self, topics):
+    async def subscribe(self, topics):
         def listener(kind):
             def callback(partitions):
                 self.events.append({"type": kind, "partitions": partitions})
                 if kind == "revoked" and self.commit_on_revoke:
-                    self.client.commit()
+                    return (self.client if ASYNCIO else self.client.client).commit()
 
             return callback
 
-        self.client.subscribe(
+        await self.client.subscribe(
             topics, on_assign=listener("assigned"), on_revoke=listener("revoked"), on_lost=listener("lost")
         )
 
-    def assign(self, partitions):
-        self.client.assign(TopicPartition(*partition) for partition in partitions)
+    async def assign(self, partitions):
+        await self.client.assign(TopicPartition(*partition) for partition in partitions)
 
-    def seek(self, topic, partition, offset):
-        self.client.seek(TopicPartition(topic, partition), offset)
+    async def seek(self, topic, partition, offset):
+        await self.client.seek(TopicPartition(topic, partition), offset)
 
-    def close(self):
+    async def close(self):
         # A commit in the callback of close would exclude the last poll.
         if self.commit_on_revoke:
-            self.client.commit()
-        self.client.close()
+            await self.client.commit()
+        await self.client.close()
 
-    def position(self, topic, partition):
-        return self.client.position(TopicPartition(topic, partition))
+    async def position(self, topic, partition):
+        return await self.client.position(TopicPartition(topic, partition))
 
-    def poll(self, timeout_ms):
+    async def poll(self, timeout_ms):
         records = [
             {
                 "topic": record.topic,
@@ -209,19 +248,19 @@ class ConsumerDriver:
                 "headers": [[name, encode(value)] for name, value in record.headers],
                 "timestamp": record.timestamp_ms,
             }
-            for record in self.client.poll(timeout_ms / 1000)
+            for record in await self.client.poll(timeout_ms / 1000)
         ]
         events, self.events = self.events, []
         return {"records": records, "events": events}
 
-    def commit(self):
-        self.client.commit()
+    async def commit(self):
+        await self.client.commit()
 
 
-def main():
+async def main():
     logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
     kinds = {"admin": AdminDriver, "producer": ProducerDriver, "consumer": ConsumerDriver}
-    for line in sys.stdin:
+    while line := await asyncio.to_thread(sys.stdin.readline):
         command = json.loads(line)
         op, name = command.pop("op"), command.pop("id")
         if "security" in command:
@@ -232,13 +271,13 @@ def main():
                 drivers[name] = kinds[op](**command)
             elif op == "close":
                 driver = drivers.pop(name)
-                (driver if isinstance(driver, ConsumerDriver) else driver.client).close()
+                await (driver if isinstance(driver, ConsumerDriver) else driver.client).close()
             else:
-                response = {"ok": getattr(drivers[name], op)(**command)}
+                response = {"ok": await getattr(drivers[name], op)(**command)}
         except BalsaError as error:
             response = failure(error)
         print(json.dumps(response), flush=True)
 
 
 if __name__ == "__main__":
-    main()
+    asyncio.run(main())

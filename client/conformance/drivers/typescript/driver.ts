@@ -1,6 +1,6 @@
 // Translates the commands of the conformance suite into calls of the TypeScript client.
 import { createInterface } from 'node:readline';
-import { Admin, BalsaError, Consumer, Producer } from 'balsa-client';
+import { Admin, BalsaError, Consumer, EndOffsetMismatchError, Producer } from 'balsa-client';
 import type { Acl, ClientOptions, RebalanceListener, TopicPartition } from 'balsa-client';
 
 /** A command or a part of one. ../../README.md lists the fields. */
@@ -16,6 +16,12 @@ const consumers = new Map<
 const decode = (text: string | null) => (text === null ? null : Buffer.from(text, 'base64'));
 const encode = (bytes: Buffer | null) => bytes?.toString('base64') ?? null;
 const target = ({ topic, partition }: Json): TopicPartition => ({ topic, partition });
+const content = ({ key, value, headers, timestamp }: Json) => ({
+  timestamp,
+  key: decode(key),
+  value: decode(value),
+  headers: headers?.map(([key, value]: [string, string | null]) => ({ key, value: decode(value) })),
+});
 const connection = (command: Json): ClientOptions => ({
   bootstrapServers: command.bootstrap,
   singleAddress: command.single_address,
@@ -39,8 +45,16 @@ const fromAcl = ({ resourceType, resourceName, patternType, ...rest }: Acl): Jso
 });
 
 function failure(error: unknown): Json {
+  const end_offset = error instanceof EndOffsetMismatchError ? error.endOffset : undefined;
   return error instanceof BalsaError
-    ? { error: { reason: error.reason, message: error.message, definitely_not_written: error.definitelyNotWritten } }
+    ? {
+        error: {
+          reason: error.reason,
+          message: error.message,
+          definitely_not_written: error.definitelyNotWritten,
+          end_offset,
+        },
+      }
     : { error: { reason: 'CLIENT_ERROR', message: String(error), definitely_not_written: false } };
 }
 
@@ -51,6 +65,7 @@ function createConsumer(command: Json): void {
     autoCommit: false,
     autoOffsetReset: command.auto_offset_reset,
     isolationLevel: command.isolation_level,
+    clientRack: command.client_rack,
     sessionTimeoutMs: command.session_timeout_ms,
     heartbeatIntervalMs: command.heartbeat_interval_ms,
   });
@@ -139,25 +154,23 @@ async function execute(command: Json): Promise<unknown> {
       return void producers.set(id, { client: new Producer(options), results: [] });
     }
     case 'send':
-      for (const { topic, partition, key, value, headers, timestamp } of command.records) {
-        const sent = producer.client.send({
-          topic,
-          partition,
-          timestamp,
-          key: decode(key),
-          value: decode(value),
-          headers: headers?.map(([key, value]: [string, string | null]) => ({ key, value: decode(value) })),
-        });
+      for (const record of command.records) {
+        const sent = producer.client.send({ ...target(record), ...content(record) });
         producer.results.push(sent.then(({ partition, offset }) => ({ partition, offset }), failure));
       }
       return null;
     case 'flush':
       await producer.client.flush();
       return Promise.all(producer.results.splice(0));
+    case 'append': {
+      const records = command.records.map(content);
+      const end = await producer.client.append(topic, command.partition, records, BigInt(command.expected_end_offset));
+      return end - BigInt(records.length);
+    }
     case 'init_transactions':
       return producer.client.initTransactions();
     case 'begin_transaction':
-      return producer.client.beginTransaction();
+      return void producer.client.beginTransaction();
     case 'send_offsets':
       return producer.client.sendOffsets(consumers.get(command.consumer)!.client.groupOffsets());
     case 'commit_transaction':

@@ -5,7 +5,7 @@
 # What cannot be checked passes: an upgrade may be what repairs the cluster, and a removed pod keeps its volume.
 set -euo pipefail
 
-if ! status=$(balsa cluster status -o json); then
+if ! status=$(balsa cluster status -o json -X default.api.timeout.ms=15000); then
   echo "warning: no broker responds, so the membership was not checked"
   exit 0
 fi

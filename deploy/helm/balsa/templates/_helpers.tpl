@@ -59,9 +59,14 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 controller.quorum.voters={{ join "," $voters }}
 log.dir=/var/lib/balsa/data
 listener=0.0.0.0:9092
+kafka.listener=0.0.0.0:9392
 peer.listener=0.0.0.0:9192
 http.listener=0.0.0.0:9292
-{{- $reserved := splitList " " "node.id process.roles controller.quorum.voters log.dir log.dirs listener peer.listener http.listener advertised.listener advertised.peer.listener" }}
+{{- if not (hasKey (default dict .Values.config) "http.allowed.hosts") }}
+{{- $service := printf "%s.%s" (include "balsa.name" .) .Release.Namespace }}
+http.allowed.hosts={{ include "balsa.name" . }},{{ $service }},{{ $service }}.svc,{{ $service }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+{{- $reserved := splitList " " "node.id process.roles controller.quorum.voters log.dir log.dirs listener peer.listener kafka.listener http.listener advertised.listener advertised.kafka.listener advertised.peer.listener" }}
 {{- with .Values.security }}
 {{- if .enabled }}
 {{- if not (has "certificate" .authenticationMethods) }}{{ fail "the chart's hooks log in with a certificate; add certificate to security.authenticationMethods" }}{{ end }}

@@ -13,6 +13,7 @@ spec:
     {{- include "balsa.selector" . | nindent 4 }}
   ports:
     - {name: client, port: 9092, targetPort: client}
+    - {name: kafka, port: 9392, targetPort: kafka}
     - {name: peer, port: 9192, targetPort: peer}
 ---
 # Leads to any ready broker: the bootstrap address of clients, and the console.
@@ -28,4 +29,5 @@ spec:
     {{- include "balsa.selector" . | nindent 4 }}
   ports:
     - {name: client, port: 9092, targetPort: client}
+    - {name: kafka, port: 9392, targetPort: kafka}
     - {name: http, port: 9292, targetPort: http}

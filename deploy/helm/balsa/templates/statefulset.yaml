@@ -74,6 +74,8 @@ spec:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
             - name: BALSA_ADVERTISED_LISTENER
               value: $(POD_NAME).{{ include "balsa.domain" . }}:9092
+            - name: BALSA_ADVERTISED_KAFKA_LISTENER
+              value: $(POD_NAME).{{ include "balsa.domain" . }}:9392
             - name: BALSA_ADVERTISED_PEER_LISTENER
               value: $(POD_NAME).{{ include "balsa.domain" . }}:9192
             - name: BALSA_BOOTSTRAP
@@ -89,6 +91,7 @@ spec:
             {{- end }}
           ports:
             - {name: client, containerPort: 9092}
+            - {name: kafka, containerPort: 9392}
             - {name: peer, containerPort: 9192}
             - {name: http, containerPort: 9292}
           # /healthz succeeds during log recovery, so the startup probe covers only the start of the JVM.

@@ -25,8 +25,8 @@ ssh() (
 systemctl() {
   case $* in
     "start balsa" | "enable --now balsa")
-      # The listeners bind their advertised addresses instead of all interfaces.
-      sed -E -e '/^(peer\.)?listener=/d' -e 's/0.0.0.0:9292/127.0.0.1:0/' -e 's#=/var/#=var/#' -e '/^advertised\./{p;s/^advertised\.//;}' \
+      # The listeners bind their advertised addresses instead of all interfaces. No runbook uses a Kafka client.
+      sed -E -e '/^(peer\.|(advertised\.)?kafka\.)?listener=/d' -e 's/0.0.0.0:9292/127.0.0.1:0/' -e 's#=/var/#=var/#' -e '/^advertised\./{p;s/^advertised\.//;}' \
         etc/balsa/server.properties | to_loopback > local.properties
       (
         unset BALSA_BOOTSTRAP

@@ -32,7 +32,8 @@ class BrokerLayersTest {
     /** The top-level packages, from the highest layer to the lowest. */
     private static final List<List<String>> LAYERS = List.of(
             List.of("server"),
-            List.of("grpc", "http"),
+            List.of("http"),
+            List.of("grpc"),
             List.of("bootstrap"),
             List.of("peer"),
             List.of("api"),
@@ -186,26 +187,14 @@ class BrokerLayersTest {
     }
 
     @Test
-    void consoleUsesOnlyTheApplicationLayerAndValues() {
-        DescribedPredicate<JavaClass> components = JavaClass.Predicates.resideInAPackage("dev.balsa..")
-                .and(JavaClass.Predicates.resideOutsideOfPackages(
-                        Product.CONSOLE,
-                        Product.COMMON,
-                        MESSAGES,
-                        API,
-                        HTTP,
-                        "dev.balsa.broker.error",
-                        "dev.balsa.broker.config"))
-                .and(HasName.Predicates.nameMatching("(?!.*[.]Fault$).*"))
-                .and(DescribedPredicate.describe("are components", BrokerLayersTest::isComponent));
+    void consoleOnlyServesFiles() {
         noClasses()
                 .that()
                 .resideInAPackage(Product.CONSOLE)
                 .should()
-                .dependOnClassesThat(components
-                        .or(JavaClass.Predicates.resideInAnyPackage(
-                                "io.grpc..", "com.google.protobuf..", GRPC, PEER, COMPOSITION_ROOT))
-                        .or(areGeneratedStubs()))
+                .dependOnClassesThat(JavaClass.Predicates.resideInAPackage("dev.balsa..")
+                        .and(JavaClass.Predicates.resideOutsideOfPackages(
+                                Product.CONSOLE, HTTP, "dev.balsa.broker.config")))
                 .check(Product.CLASSES);
     }
 

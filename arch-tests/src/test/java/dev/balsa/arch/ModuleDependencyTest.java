@@ -9,7 +9,9 @@ import org.junit.jupiter.api.Test;
 
 /** The allowed dependencies between modules. */
 class ModuleDependencyTest {
-    private static final String[] LOG_INTERFACE = {"dev.balsa.log", "dev.balsa.log.entry", "dev.balsa.log.io"};
+    private static final String[] LOG_INTERFACE = {
+        "dev.balsa.log", "dev.balsa.log.entry", "dev.balsa.log.io", "dev.balsa.log.schedule"
+    };
     private static final DescribedPredicate<JavaClass> LOG_INTERNALS = JavaClass.Predicates.resideInAPackage(
                     Product.LOG)
             .and(JavaClass.Predicates.resideOutsideOfPackages(LOG_INTERFACE));

@@ -3,7 +3,9 @@ package dev.balsa.arch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.config.BrokerKeys;
-import dev.balsa.broker.metadata.TopicOption;
+import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.config.TopicOption;
 import dev.balsa.cli.Balsa;
 import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.consumer.ConsumerConfig;
@@ -57,7 +59,14 @@ class RecommendationsTest {
     private final Set<String> topicOptions =
             Arrays.stream(TopicOption.values()).map(TopicOption::key).collect(Collectors.toSet());
     private final Set<String> options = Stream.concat(
-                    Stream.concat(topicOptions.stream(), Stream.of(DIRECTORY_ID)),
+                    Stream.of(
+                                    topicOptions,
+                                    GroupOptions.ALL.keySet(),
+                                    Set.of(
+                                            DIRECTORY_ID,
+                                            DynamicOptions.LEADER_THROTTLE,
+                                            DynamicOptions.FOLLOWER_THROTTLE))
+                            .flatMap(Set::stream),
                     Stream.of(
                                     BrokerKeys.ALL,
                                     ProducerConfig.TABLE.options(),

@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.config.KafkaOption;
+import dev.balsa.broker.config.OptionDefinition;
+import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.http.metrics.Metric;
-import dev.balsa.broker.metadata.TopicDefaults;
-import dev.balsa.broker.metadata.TopicOption;
 import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.config.OptionTable;
 import dev.balsa.client.config.SecurityOptions;
@@ -18,6 +20,7 @@ import dev.balsa.common.error.ErrorReason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -51,18 +54,35 @@ class ReferenceDocsTest {
 
     @Test
     void topicOptionsAreCurrent() throws IOException {
-        TopicDefaults defaults = new TopicDefaults(
-                BrokerKeys.SEGMENT_BYTES.parse(BrokerKeys.SEGMENT_BYTES.defaultText()),
-                BrokerKeys.MESSAGE_MAX_BYTES.parse(BrokerKeys.MESSAGE_MAX_BYTES.defaultText()));
-        StringBuilder table = new StringBuilder(OPTION_HEADER);
-        for (TopicOption option : TopicOption.values()) {
-            table.append(row(
-                    code(option.key()),
-                    code(option.format(defaults.valueOf(option, Map.of()))),
-                    option.range(),
-                    option.doc()));
-        }
-        check(CONFIGURATION, "topic", table);
+        check(
+                CONFIGURATION,
+                "topic",
+                definitions(Stream.of(TopicOption.values()).map(TopicOption::definition)));
+        check(CONFIGURATION, "group", definitions(GroupOptions.ALL.values().stream()));
+    }
+
+    @Test
+    void kafkaOptionsAreCurrent() throws IOException {
+        Map<String, String> byDoc = KafkaOption.ALL.values().stream()
+                .map(KafkaOption::definition)
+                .collect(Collectors.groupingBy(
+                        OptionDefinition::doc,
+                        LinkedHashMap::new,
+                        Collectors.mapping(option -> code(option.name()), Collectors.joining(", "))));
+        StringBuilder table = new StringBuilder(header("In Balsa", "Options"));
+        byDoc.forEach((doc, names) -> table.append(row(doc, names)));
+        check(CONFIGURATION, "kafka", table);
+    }
+
+    private static String definitions(Stream<OptionDefinition> options) {
+        return options.map(option -> row(
+                        code(option.name()),
+                        option.defaultText() == null || option.defaultText().isEmpty()
+                                ? ""
+                                : code(option.defaultText()),
+                        option.type().range(),
+                        option.doc()))
+                .collect(Collectors.joining("", OPTION_HEADER, ""));
     }
 
     @Test
@@ -93,11 +113,39 @@ class ReferenceDocsTest {
         check(typeScript, "retriable", reasons(ErrorReason::isRetriable, "  '%s',\n"));
     }
 
+    @Test
+    void messagesOfThePythonClientAreCurrent() throws IOException, ReflectiveOperationException {
+        Path directory = SourceTree.ROOT.resolve("client/python/balsa/v1");
+        Map<String, String> generated = PythonMessages.generate();
+        boolean rewrite = Boolean.getBoolean("docs.rewrite");
+        String remedy = " is outdated; run this test with -Ddocs.rewrite=true";
+        try (var files = Files.newDirectoryStream(directory, "*.{py,pyi}")) {
+            for (Path file : files) {
+                if (!generated.containsKey(file.getFileName().toString())) {
+                    assertTrue(rewrite, file + remedy);
+                    Files.delete(file);
+                }
+            }
+        }
+        for (Map.Entry<String, String> entry : generated.entrySet()) {
+            Path file = directory.resolve(entry.getKey());
+            if (rewrite) {
+                Files.writeString(file, entry.getValue());
+            }
+            assertTrue(Files.exists(file) && Files.readString(file).equals(entry.getValue()), file + remedy);
+        }
+    }
+
     private static String reasons(Predicate<ErrorReason> filter, String lineFormat) {
         return Stream.of(ErrorReason.values())
                 .filter(filter)
                 .map(reason -> lineFormat.replace("%s", reason.name()))
                 .collect(Collectors.joining());
+    }
+
+    @Test
+    void apiIsCurrent() throws Exception {
+        check(SourceTree.ROOT.resolve("docs/reference/api.md"), "api", ApiReference.render());
     }
 
     @Test
@@ -157,17 +205,17 @@ class ReferenceDocsTest {
         }
     }
 
-    private static String header(String... columns) {
+    static String header(String... columns) {
         return row(columns) + "|---".repeat(columns.length) + "|\n";
     }
 
-    private static String row(String... cells) {
+    static String row(String... cells) {
         return Stream.of(cells)
                 .map(cell -> cell.replace("<", "&lt;").replace("|", "\\|"))
                 .collect(Collectors.joining(" | ", "| ", " |\n"));
     }
 
-    private static String code(Object value) {
+    static String code(Object value) {
         return "`" + value + "`";
     }
 

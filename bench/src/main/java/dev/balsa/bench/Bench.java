@@ -2,6 +2,8 @@ package dev.balsa.bench;
 
 import dev.balsa.bench.compare.ClientRun;
 import dev.balsa.bench.compare.Comparison;
+import dev.balsa.bench.compare.Consume;
+import dev.balsa.bench.compare.WideConsumer;
 import dev.balsa.bench.consumergroups.ConsumerGroups;
 import dev.balsa.bench.growth.Ageing;
 import dev.balsa.bench.growth.IdleState;
@@ -14,8 +16,10 @@ import dev.balsa.bench.scenario.Move;
 import dev.balsa.bench.scenario.Operations;
 import dev.balsa.bench.scenario.Restart;
 import dev.balsa.bench.scenario.Scaling;
+import dev.balsa.bench.scenario.Search;
 import dev.balsa.bench.scenario.Survival;
 import dev.balsa.bench.scenario.Syncs;
+import dev.balsa.bench.scenario.TestClusterCost;
 import dev.balsa.bench.store.Store;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -39,9 +43,13 @@ import picocli.CommandLine.Option;
             LeaderKills.class,
             Operations.class,
             Restart.class,
+            TestClusterCost.class,
             Move.class,
+            Search.class,
             Compaction.class,
             ConsumerGroups.class,
+            Consume.class,
+            WideConsumer.class,
             Density.class,
             Survival.class,
             Scaling.class,

@@ -21,7 +21,7 @@ public abstract class AdminCommand implements Callable<Integer> {
     /** Creates the client on first use, so that a usage error is reported even if no cluster is configured. */
     protected final BalsaAdmin admin() throws IOException {
         if (admin == null) {
-            admin = new BalsaAdmin(connection.options());
+            admin = new BalsaAdmin(connection.connect(terminal));
         }
         return admin;
     }

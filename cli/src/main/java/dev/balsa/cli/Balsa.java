@@ -5,16 +5,20 @@ import dev.balsa.cli.access.QuotaCommand;
 import dev.balsa.cli.access.UserCommand;
 import dev.balsa.cli.certificate.CertificateCommand;
 import dev.balsa.cli.cluster.ClusterCommand;
+import dev.balsa.cli.config.ConfigCommand;
 import dev.balsa.cli.group.GroupCommand;
 import dev.balsa.cli.local.DownCommand;
+import dev.balsa.cli.local.LocalCommand;
 import dev.balsa.cli.local.UpCommand;
 import dev.balsa.cli.log.LogCommand;
 import dev.balsa.cli.membership.BrokerCommand;
 import dev.balsa.cli.membership.ControllerCommand;
 import dev.balsa.cli.partition.PartitionCommand;
 import dev.balsa.cli.perf.PerfCommand;
+import dev.balsa.cli.profile.ProfileCommand;
 import dev.balsa.cli.records.ConsumeCommand;
 import dev.balsa.cli.records.ProduceCommand;
+import dev.balsa.cli.records.SearchCommand;
 import dev.balsa.cli.server.ServerCommand;
 import dev.balsa.cli.topic.TopicCommand;
 import dev.balsa.cli.transaction.TransactionCommand;
@@ -32,13 +36,17 @@ import picocli.CommandLine.HelpCommand;
         subcommands = {
             UpCommand.class,
             DownCommand.class,
+            LocalCommand.class,
+            ProfileCommand.class,
             TopicCommand.class,
             GroupCommand.class,
             TransactionCommand.class,
             PartitionCommand.class,
             ProduceCommand.class,
             ConsumeCommand.class,
+            SearchCommand.class,
             ClusterCommand.class,
+            ConfigCommand.class,
             BrokerCommand.class,
             ControllerCommand.class,
             CertificateCommand.class,
@@ -63,9 +71,11 @@ public final class Balsa {
     /** Builds the command tree. Tests execute it in-process. */
     public static CommandLine commandLine() {
         ErrorReport errors = new ErrorReport();
-        return HelpOption.addToAll(new CommandLine(new Balsa())
+        return CommonOptions.addToAll(new CommandLine(new Balsa())
                 .setExecutionExceptionHandler(errors)
                 .setExecutionStrategy(new OutputCheck())
+                // Times and search texts may start with @.
+                .setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setUsageHelpAutoWidth(true));
     }

@@ -1,10 +1,11 @@
 package dev.balsa.cli;
 
+import dev.balsa.client.admin.AdminOptions;
+import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.config.SecurityOptions;
+import dev.balsa.client.net.ClientSecurity;
+import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,13 +16,15 @@ import picocli.CommandLine.Option;
 
 /**
  * Connection options. The cluster address comes from {@code --bootstrap}, else {@code --profile}, else
- * {@code $BALSA_BOOTSTRAP}, else the profile written by {@code balsa up}.
+ * {@code $BALSA_BOOTSTRAP}, else the {@linkplain Profiles#current current profile}.
  */
 public final class Connection {
+    private static final long CONNECT_TIMEOUT_MS = 8_000;
+
     @Option(
             names = {"-b", "--bootstrap"},
             paramLabel = "HOST:PORT,...",
-            description = "Bootstrap brokers (default: $BALSA_BOOTSTRAP, else the cluster of the last balsa up).")
+            description = "Bootstrap brokers (default: $BALSA_BOOTSTRAP, else those of the current profile).")
     private @Nullable String bootstrap;
 
     @Option(
@@ -32,10 +35,18 @@ public final class Connection {
 
     @Option(
             names = {"--profile", "--command-config"},
-            paramLabel = "FILE",
+            paramLabel = "NAME|FILE",
             description =
-                    "Properties file with client options (default: $BALSA_PROFILE, else that of the last balsa up).")
-    private @Nullable Path profileFile;
+                    "Saved profile, or properties file with client options (default: $BALSA_PROFILE, else that of the last balsa profile use, or balsa up).")
+    private @Nullable String profileName;
+
+    @Option(
+            names = "--connect-timeout",
+            paramLabel = "DURATION",
+            converter = Units.WholeSeconds.class,
+            description =
+                    "How long to wait for the first response of any broker (default: 8s, or default.api.timeout.ms if it is set). 0 leaves the waiting to the requests.")
+    private @Nullable Integer connectSeconds;
 
     @Mixin
     private SecurityFlags security = new SecurityFlags();
@@ -50,19 +61,44 @@ public final class Connection {
                         "a file given with --profile, or --user with $BALSA_PASSWORD");
             }
         }
-        if (profileFile != null && !Files.exists(profileFile)) {
-            throw new NoSuchFileException(profileFile.toString());
-        }
-        Profile profile = profileFile != null ? Profile.load(profileFile) : Profile.load(System.getenv());
+        Profiles profiles = new Profiles(System.getenv());
+        Profile profile = profileName != null ? profiles.find(profileName) : profiles.current();
         String servers = bootstrap(profile);
         Map<String, String> options = new LinkedHashMap<>();
         options.put("client.id", "balsa-cli");
-        if (profileFile != null || appliesTo(profile, servers)) {
+        if (profileName != null || appliesTo(profile, servers)) {
             options.putAll(profile.clientOptions());
         }
         options.put("bootstrap.servers", servers);
         security.applyTo(options);
         options.putAll(configs);
+        return Units.expand(options);
+    }
+
+    /**
+     * Returns {@link #options} as soon as a broker responds.
+     *
+     * @throws CommandFailure if none does within {@code --connect-timeout}
+     */
+    public Map<String, String> connect(Terminal terminal) throws IOException {
+        Map<String, String> options = options();
+        OptionValues values = AdminOptions.TABLE.read(AdminOptions.selectFrom(options));
+        long timeoutMs = CONNECT_TIMEOUT_MS;
+        if (connectSeconds != null) {
+            timeoutMs = connectSeconds * 1_000L;
+        } else if (options.containsKey(AdminOptions.DEFAULT_API_TIMEOUT_MS)) {
+            timeoutMs = values.longValue(AdminOptions.DEFAULT_API_TIMEOUT_MS);
+        }
+        try {
+            if (timeoutMs > 0) {
+                List<Endpoint> endpoints = values.list(AdminOptions.BOOTSTRAP_SERVERS).stream()
+                        .map(Endpoint::parse)
+                        .toList();
+                new BootstrapProbe(endpoints, ClientSecurity.of(options)).await(timeoutMs, terminal);
+            }
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(ExitCode.USAGE, String.valueOf(e.getMessage()), "another --bootstrap");
+        }
         return options;
     }
 
@@ -79,11 +115,11 @@ public final class Connection {
     }
 
     /**
-     * Like {@link #options()}, but stops retrying after 15 s instead of a minute, since "all brokers are down" is a
+     * Like {@link #connect}, but stops retrying after 15 s instead of a minute, since "all brokers are down" is a
      * valid result.
      */
-    public Map<String, String> healthCheckOptions() throws IOException {
-        Map<String, String> options = options();
+    public Map<String, String> connectForHealthCheck(Terminal terminal) throws IOException {
+        Map<String, String> options = connect(terminal);
         options.putIfAbsent("default.api.timeout.ms", "15000");
         return options;
     }
@@ -93,7 +129,7 @@ public final class Connection {
             return bootstrap;
         }
         String fromProfile = profile.bootstrap();
-        if (profileFile != null && fromProfile != null) {
+        if (profileName != null && fromProfile != null) {
             return fromProfile;
         }
         String fromEnvironment = System.getenv("BALSA_BOOTSTRAP");

@@ -59,6 +59,7 @@ public final class ErrorMapper {
             case INVALID_NAME,
                     INVALID_PARTITIONS,
                     INVALID_REPLICATION_FACTOR,
+                    INVALID_REPLICA_ASSIGNMENT,
                     INVALID_CONFIG,
                     OFFSET_OUT_OF_RANGE,
                     INVALID_GROUP_ID,

@@ -11,10 +11,7 @@ import java.util.Properties;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The default cluster for commands without an address, written by {@code balsa up}. Stored in {@code $BALSA_PROFILE},
- * else in {@code $BALSA_STATE/profile.properties}. It may hold any client options.
- */
+/** A properties file with the address of a cluster and any other client options. {@link Profiles} locates it. */
 public final class Profile {
     /** Holds the CA and certificates of a secure local cluster, below its directory. */
     public static final String SECURITY_DIRECTORY = "security";
@@ -30,9 +27,9 @@ public final class Profile {
         this.values = values;
     }
 
-    /** Loads the profile; a missing file yields an empty one. */
+    /** Loads the profile that {@code balsa up} writes; a missing file yields an empty one. */
     public static Profile load(Map<String, String> environment) throws IOException {
-        return load(file(environment));
+        return load(new Profiles(environment).localFile());
     }
 
     static Profile load(Path file) throws IOException {
@@ -51,13 +48,6 @@ public final class Profile {
         return state != null && !state.isBlank() ? Path.of(state) : Path.of(System.getProperty("user.home"), ".balsa");
     }
 
-    private static Path file(Map<String, String> environment) {
-        String file = environment.get("BALSA_PROFILE");
-        return file != null && !file.isBlank()
-                ? Path.of(file)
-                : stateDirectory(environment).resolve("profile.properties");
-    }
-
     public @Nullable String bootstrap() {
         return values.getProperty(BOOTSTRAP);
     }
@@ -68,7 +58,7 @@ public final class Profile {
     }
 
     /** Returns the client options, including {@code bootstrap.servers}. */
-    Map<String, String> clientOptions() {
+    public Map<String, String> clientOptions() {
         Map<String, String> options = new TreeMap<>();
         values.stringPropertyNames().forEach(name -> options.put(name, values.getProperty(name)));
         options.remove(CLUSTER_DIR);
@@ -90,6 +80,20 @@ public final class Profile {
         if (before.equals(values)) {
             return;
         }
+        store();
+    }
+
+    /** Removes what {@link #save} has written for this cluster. */
+    public void forget(Path clusterDirectory) throws IOException {
+        if (clusterDirectory.equals(clusterDirectory())) {
+            SecurityOptions.KEYS.forEach(key -> values.remove(key.name()));
+            values.remove(BOOTSTRAP);
+            values.remove(CLUSTER_DIR);
+            store();
+        }
+    }
+
+    private void store() throws IOException {
         Path parent = file.toAbsolutePath().getParent();
         if (parent != null) {
             Files.createDirectories(parent);

@@ -2,32 +2,65 @@ package dev.balsa.cli;
 
 import java.io.Console;
 import java.io.PrintWriter;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Command output: results go to standard output, everything else to standard error. */
+/**
+ * Command output: results go to standard output, everything else to standard error. With {@code -o json}, standard
+ * output holds only JSON.
+ */
 @Command
 public final class Terminal {
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
-    /** Prints a line to standard output. */
+    public boolean isJson() {
+        return CommonOptions.isJson(spec());
+    }
+
+    /** Prints the document with {@code -o json}, and otherwise the lines of text. */
+    public void result(Object document, List<String> text) {
+        if (isJson()) {
+            json(document);
+        } else {
+            text.forEach(this::line);
+        }
+    }
+
+    public void result(Object document, String... text) {
+        result(document, List.of(text));
+    }
+
+    /** Prints a line of text to standard output, or with {@code -o json} to standard error. */
     public void line(String text) {
-        PrintWriter out = spec().commandLine().getOut();
-        out.println(text);
-        out.flush();
+        if (isJson()) {
+            progress(text);
+        } else {
+            println(text);
+        }
+    }
+
+    /** Returns standard output, for results that are too large to build in memory. */
+    public PrintWriter out() {
+        return spec().commandLine().getOut();
+    }
+
+    private void println(String text) {
+        out().println(text);
+        out().flush();
     }
 
     /** Returns whether standard output can no longer be written, so that a command that only prints can stop early. */
     public boolean hasOutputFailed() {
-        return OutputCheck.hasFailed(spec().commandLine().getOut());
+        return OutputCheck.hasFailed(out());
     }
 
     /** Prints a value to standard output as one line of {@link Json}. */
     public void json(Object document) {
-        line(Json.encode(document));
+        println(Json.encode(document));
     }
 
     /** Prints a progress line to standard error. */

@@ -4,8 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -27,6 +32,18 @@ class CommandTreeTest {
                 command.getSubcommands().entrySet().stream()
                         .filter(sub -> !sub.getKey().equals("help"))
                         .flatMap(sub -> paths(sub.getValue(), (path + " " + sub.getKey()).strip())));
+    }
+
+    @Test
+    void anArgumentIsNeverReplacedByAFile(@TempDir Path directory) throws IOException {
+        String text = "@" + Files.writeString(directory.resolve("alice"), "other");
+
+        assertEquals(
+                text,
+                Balsa.commandLine()
+                        .parseArgs("search", "posts", text)
+                        .subcommand()
+                        .matchedPositionalValue(1, ""));
     }
 
     @ParameterizedTest
@@ -62,6 +79,38 @@ class CommandTreeTest {
         assertEquals(ExitCode.UNAVAILABLE, run.exitCode(), run.errors());
         assertEquals(1, run.errors().lines().count(), run.errors());
         assertTrue(run.errors().startsWith("error: ") && run.errors().contains("; try: balsa up"), run.errors());
+    }
+
+    @Test
+    void aSilentPeerIsNamed() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String address = "127.0.0.1:" + silent.getLocalPort();
+            Run run = run("consume", "t", "--group", "g", "-b", address, "--connect-timeout", "1s");
+            assertEquals(ExitCode.UNAVAILABLE, run.exitCode());
+            assertTrue(run.errors().contains(address + " (no response)"), run.errors());
+        }
+    }
+
+    @Test
+    void bashCompletesCommandsFlagsAndValues(@TempDir Path directory) throws IOException {
+        Path script = Files.writeString(
+                directory.resolve("completion"), run("generate-completion").output());
+        assertEquals("profile", complete(script, "balsa prof"));
+        assertEquals("kill", complete(script, "balsa local k"));
+        assertEquals("--any-port", complete(script, "balsa up --an"));
+        assertEquals("json", complete(script, "balsa cluster health -o j"));
+    }
+
+    private static String complete(Path script, String line) throws IOException {
+        String program = """
+        source "$0"
+        COMP_LINE=$1 COMP_WORDS=($1)
+        COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
+        [[ $(complete -p balsa) =~ -F.([a-z_]+) ]] && "${BASH_REMATCH[1]}"
+        echo "${COMPREPLY[*]}"
+        """;
+        Process bash = new ProcessBuilder("bash", "-c", program, script.toString(), line).start();
+        return new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
     }
 
     @Test

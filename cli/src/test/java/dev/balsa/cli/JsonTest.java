@@ -45,6 +45,7 @@ class JsonTest {
         "ClusterDescription$Problem, kind broker message",
         "DataDirectoryDescription, path state replicas corruptRanges syncs syncMicros journalBytes journalBodyBytes"
                 + " journalFill checkpoints scrubbedBytes scrubPasses tornWriteCut",
+        "ElectionListing, atMs previousLeader leader cause count examples",
         "GroupDescription, name state epoch assignor coordinator members history protocolType",
         "GroupDescription$Member, memberId instanceId clientId clientHost epoch topics topicPattern assigned revoking"
                 + " awaited away lastHeartbeatMs",

@@ -9,6 +9,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,7 +26,7 @@ class LauncherTest {
 
     private List<String> launch(String jdkVersion, String... arguments) throws IOException {
         Path jdk = directory.resolve("a jdk");
-        script(jdk.resolve("bin/java"), "printf '%s\\n' fake-jdk \"$@\"");
+        script(jdk.resolve("bin/java"), "echo \"$LC_ALL\" >\"$JAVA_HOME/locale\"; printf '%s\\n' fake-jdk \"$@\"");
         Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"" + jdkVersion + "\"\n");
         // Like BSD readlink, this one has no -f.
         script(directory.resolve("tools/readlink"), "[ $# = 1 ] && PATH=${PATH#*:} exec readlink \"$1\"");
@@ -57,6 +60,14 @@ class LauncherTest {
         assertEquals("@" + directory.toRealPath().resolve("an installation/conf/cli.options"), command.get(1));
         assertEquals(toleratesUnknownOptions, command.contains("-XX:+IgnoreUnrecognizedVMOptions"));
         assertEquals("two words", command.getLast());
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void decodesArgumentsAsUtf8WithoutALocale() throws IOException {
+        launch("25", "search");
+
+        assertEquals("C.UTF-8\n", Files.readString(directory.resolve("a jdk/locale")));
     }
 
     @ParameterizedTest

@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
  * @param value may be null; not copied
  */
 public record Header(String key, byte @Nullable [] value) {
-    public Header {
-        Objects.requireNonNull(key, "a header key must not be null");
+    public Header(String key, byte @Nullable [] value) {
+        // A compact constructor would lose @Nullable in the class file.
+        this.key = Objects.requireNonNull(key, "a header key must not be null");
+        this.value = value;
     }
 
     @Override

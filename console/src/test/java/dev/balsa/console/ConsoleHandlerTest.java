@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Static files and protections, on a node that has no broker yet: a request that passes the guards gets status 503. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ConsoleHandlerTest implements NodeAccess {
+    private static final String CALL = "POST /balsa.v1.ClusterService/GetCluster";
     private static final String JSON = "Content-Type: application/json";
 
     private BrokerConfig config;
@@ -69,7 +70,6 @@ class ConsoleHandlerTest implements NodeAccess {
         assertFalse(page.head().contains("unsafe"));
         assertTrue(get("/lib/uplot.js").text().contains("uPlot"));
         assertEquals(404, get("/missing.js").status());
-        assertEquals("404 NOT_FOUND", get("/api/missing").error());
         assertEquals(200, send("GET /healthz", "", "Host: any.example").status());
 
         String etag = page.head().replaceAll("(?s).*ETag: ([^\r]*).*", "$1");
@@ -79,37 +79,28 @@ class ConsoleHandlerTest implements NodeAccess {
     }
 
     @Test
-    void everyRouteRejectsForeignHostsAndOrigins() throws Exception {
-        for (Route route : Routes.ALL) {
-            String line = route.method() + " " + route.path();
-            for (String[] headers : new String[][] {
-                {"Host: other.example", "Origin: http://other.example", "Sec-Fetch-Site: same-origin", JSON},
-                {"Host: 127.0.0.1.other.example", JSON},
-                {"Host: localhost:1", "Origin: http://other.example", JSON},
-                {"Host: localhost:1", "Origin: http://localhost:2", JSON},
-                {"Host: localhost:1", "Origin: null", JSON},
-                {"Host: localhost:1", "Sec-Fetch-Site: same-site", JSON},
-            }) {
-                assertEquals("403 FORBIDDEN", send(line, "{}", headers).error(), line + List.of(headers));
-            }
-            if (route.changesState()) {
-                assertEquals(
-                        403,
-                        send(line, "{}", "Host: localhost", "Content-Type: text/plain")
-                                .status());
-                assertEquals(405, get(route.path()).status());
-            }
+    void rejectsForeignHostsAndOrigins() throws Exception {
+        for (String[] headers : new String[][] {
+            {"Host: other.example", "Origin: http://other.example", "Sec-Fetch-Site: same-origin", JSON},
+            {"Host: 127.0.0.1.other.example", JSON},
+            {"Host: localhost:1", "Origin: http://other.example", JSON},
+            {"Host: localhost:1", "Origin: http://localhost:2", JSON},
+            {"Host: localhost:1", "Origin: null", JSON},
+            {"Host: localhost:1", "Sec-Fetch-Site: same-site", JSON},
+        }) {
+            assertEquals(403, send(CALL, "{}", headers).status(), List.of(headers)::toString);
         }
+        assertEquals(403, send("GET /", "", "Host: other.example").status());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"localhost:8080", "10.1.2.3", "broker-1", "[::1]:9292", "balsa.EXAMPLE.com:443"})
     void acceptsItsOwnOrigin(String host) throws Exception {
-        for (Route route : Routes.ALL) {
-            Reply reply =
-                    send(route.method() + " " + route.path(), "{}", "Host: " + host, "Origin: https://" + host, JSON);
-            assertEquals("503 STARTING", reply.error());
-        }
+        assertEquals(200, send("GET /", "", "Host: " + host).status());
+        assertEquals(
+                503,
+                send(CALL, "{}", "Host: " + host, "Origin: https://" + host, JSON)
+                        .status());
     }
 
     @Test

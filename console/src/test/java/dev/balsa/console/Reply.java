@@ -1,10 +1,5 @@
 package dev.balsa.console;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -29,22 +24,7 @@ record Reply(int status, String head, byte[] body) {
         }
     }
 
-    JsonElement json() {
-        assertEquals(200, status, this::text);
-        return JsonParser.parseString(text());
-    }
-
-    JsonObject object() {
-        return json().getAsJsonObject();
-    }
-
     String text() {
         return new String(body, StandardCharsets.UTF_8);
-    }
-
-    /** The status and the reason of an error. */
-    String error() {
-        return status + " "
-                + JsonParser.parseString(text()).getAsJsonObject().get("reason").getAsString();
     }
 }

@@ -40,6 +40,14 @@ class ErrorCodesTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"JOIN_GROUP", "SYNC_GROUP", "HEARTBEAT"})
+    void aMemberLooksForACoordinatorThatIsMoving(ApiKeys key) {
+        assertEquals(
+                Errors.NOT_COORDINATOR,
+                Apis.table().find(key.id).errors().apply(Failure.of(ErrorReason.NO_LEADER, "moving")));
+    }
+
     @Test
     void anOffsetThatIsNotCommittedYetIsNotOutOfRange() {
         Failure outside = Failure.of(ErrorReason.OFFSET_OUT_OF_RANGE, "outside")

@@ -24,20 +24,25 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.CreatePartitionsOptions;
+import org.apache.kafka.clients.admin.FeatureUpdate;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.admin.UpdateFeaturesOptions;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidUpdateVersionException;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -48,12 +53,14 @@ import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.OffsetFetchRequest;
+import org.apache.kafka.common.requests.OffsetFetchResponse;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka's Java producer, consumer and admin client against three brokers. */
@@ -105,8 +112,8 @@ class JavaClientTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 7, 9})
-    void aBrokerThatIsNotTheCoordinatorDisconnectsAConsumerThatFetchesOffsets(int version) throws Exception {
+    @CsvSource({"1,librdkafka", "7,confluent-kafka-go", "9,ClickHouse"})
+    void onlyLibrdkafkaIsDisconnectedToRepeatAnOffsetFetch(int version, String software) throws Exception {
         String group = "misdirected-" + version;
         TopicPartition partition = topic(group);
         Map<TopicPartition, OffsetAndMetadata> offsets = Map.of(partition, new OffsetAndMetadata(0));
@@ -125,6 +132,11 @@ class JavaClientTest {
             int served = 0;
             for (int id = 1; id <= 3; id++) {
                 try (var client = new RawClient(cluster.kafkaPort(id))) {
+                    var hello = new ApiVersionsRequestData().setClientSoftwareVersion("1");
+                    client.call(hello.setClientSoftwareName("kgo"), 3, ApiVersionsResponseData.class);
+                    var ofOther = new OffsetFetchResponse(
+                            client.call(ofConsumer, version, OffsetFetchResponseData.class), (short) version);
+                    client.call(hello.setClientSoftwareName(software), 3, ApiVersionsResponseData.class);
                     Errors error = Errors.forCode(client.call(ofAdmin, 9, OffsetFetchResponseData.class)
                             .groups()
                             .getFirst()
@@ -132,6 +144,7 @@ class JavaClientTest {
                     client.send(RawClient.frame(ofConsumer, version));
                     boolean isAnswered = client.receiveOrClosed() != null;
                     assertEquals(isAnswered ? Errors.NONE : Errors.NOT_COORDINATOR, error);
+                    assertEquals(error.code(), ofOther.group(group).errorCode());
                     served += isAnswered ? 1 : 0;
                 }
             }
@@ -182,6 +195,21 @@ class JavaClientTest {
         }
         assertEquals("[0, 1000, kafka, null, 1]", viaKafka.getFirst());
         assertEquals(viaKafka, viaGrpc);
+    }
+
+    @Test
+    void featuresNameTheKafkaReleaseAndKeepTheirLevels() throws Exception {
+        var features = admin.describeFeatures().featureMetadata().get().finalizedFeatures();
+        assertEquals(33, features.get("metadata.version").maxVersionLevel());
+        updateFeature("transaction.version", 2).get();
+        assertFails(InvalidUpdateVersionException.class, updateFeature("transaction.version", 1));
+        assertFails(InvalidUpdateVersionException.class, updateFeature("share.version", 1));
+    }
+
+    private static Future<Void> updateFeature(String name, int level) {
+        var update = new FeatureUpdate((short) level, FeatureUpdate.UpgradeType.SAFE_DOWNGRADE);
+        return admin.updateFeatures(Map.of(name, update), new UpdateFeaturesOptions())
+                .all();
     }
 
     @Test
@@ -260,8 +288,8 @@ class JavaClientTest {
                 TopicExistsException.class, admin.createTopics(List.of(topic)).all());
         assertFails(
                 InvalidConfigurationException.class,
-                admin.createTopics(List.of(new NewTopic("lax", 1, (short) 3)
-                                .configs(Map.of("unclean.leader.election.enable", "true"))))
+                admin.createTopics(List.of(
+                                new NewTopic("strict", 1, (short) 3).configs(Map.of("min.insync.replicas", "3"))))
                         .all());
         try (var producer = cluster.producer(Map.of())) {
             assertFails(

@@ -35,7 +35,7 @@ public final class KafkaTestCluster implements AutoCloseable {
     private final int size;
     private final Map<String, String> overrides;
 
-    /** Starts the brokers and waits until they are ready. */
+    /** Starts the brokers and waits until they are ready. In an option, <code>{id}</code> stands for the broker id. */
     public KafkaTestCluster(Path directory, int size, Map<String, String> overrides)
             throws IOException, ConfigException {
         brokers = new LocalBrokers(directory, size, size)
@@ -52,7 +52,7 @@ public final class KafkaTestCluster implements AutoCloseable {
     /** Starts a broker that is not running. */
     public void start(int id) throws IOException, ConfigException {
         Map<String, String> options = new HashMap<>(Map.of("kafka.listener", "127.0.0.1:" + kafkaPort(id)));
-        options.putAll(overrides);
+        overrides.forEach((key, value) -> options.put(key, value.replace("{id}", Integer.toString(id))));
         brokers.launch(id, options);
     }
 
@@ -62,6 +62,12 @@ public final class KafkaTestCluster implements AutoCloseable {
                 .map(brokers::node)
                 .allMatch(node ->
                         node.isReady() && node.broker().image().brokers().size() == size)));
+    }
+
+    /** Starts a broker whose limits, like those of later ones, follow this heap size. */
+    public void startWithHeap(int id, long heapBytes) throws IOException, ConfigException {
+        brokers.assumeHeap(heapBytes);
+        start(id);
     }
 
     public void stop(int id) {

@@ -77,6 +77,13 @@ final class RandomRequests {
                     .limit(pick(0, 1, 1, 1, 2))
                     .toArray();
         }
+        if (name.equals("entity_type")) {
+            return pick("user", "client-id", "ip", "other");
+        }
+        if (name.equals("key") && random.nextInt(4) == 0) {
+            // A default byte rate would throttle the other tests.
+            return pick("request_percentage", "connection_creation_rate");
+        }
         return switch (((Type.DocumentedType) type).typeName().replaceAll("COMPACT_|NULLABLE_", "")) {
             case "BOOLEAN" -> random.nextBoolean();
             case "INT8" -> (byte) (int) pick(0, 1, 2, 2, 3, 4, -1);
@@ -85,7 +92,9 @@ final class RandomRequests {
                 (short) (int) (name.equals("acks") ? pick(1, -1, -1, 2) : pick(0, 1, -1, (int) Short.MAX_VALUE));
             case "INT32" ->
                 name.endsWith("_ms") ? pick(0, -1, 20) : pick(0, 0, 0, 1, -1, Integer.MAX_VALUE, Integer.MIN_VALUE);
+            case "UINT16" -> pick(0, 9093, 65_535);
             case "INT64" -> pick(0L, 0L, 1L, -1L, -2L, -3L, Long.MAX_VALUE, Long.MIN_VALUE);
+            case "FLOAT64" -> pick(1.0, 0.5, 0.0, -1.0, Double.NaN, Double.MAX_VALUE);
             case "UUID" -> pick(topicId, topicId, Uuid.ZERO_UUID, Uuid.ONE_UUID);
             case "STRING" ->
                 pick(

@@ -2,8 +2,10 @@ package dev.balsa.kafka;
 
 import static dev.balsa.kafka.KafkaTestCluster.eventually;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,6 +22,8 @@ import com.nimbusds.jwt.SignedJWT;
 import dev.balsa.broker.security.CertificateAuthority;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.ClientQuota;
+import dev.balsa.client.producer.BalsaProducer;
+import dev.balsa.client.serialization.StringSerializer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -35,24 +39,40 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreatePartitionsOptions;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.FeatureUpdate;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.TransactionListing;
+import org.apache.kafka.clients.admin.UpdateFeaturesOptions;
+import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
+import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionReplica;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AccessControlEntryFilter;
 import org.apache.kafka.common.acl.AclBinding;
@@ -61,9 +81,14 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.errors.DuplicateResourceException;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.ResourceNotFoundException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnacceptableCredentialException;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -73,6 +98,10 @@ import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -82,6 +111,10 @@ import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
+import org.apache.kafka.common.quota.ClientQuotaFilterComponent;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.PatternType;
@@ -93,6 +126,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -230,6 +264,16 @@ class SecurityTest {
     private static void assertRejectsMetadata(RawClient client) throws IOException {
         client.send(RawClient.frame(new MetadataRequestData(), 12));
         assertNull(client.receiveOrClosed());
+    }
+
+    @Test
+    void creatingATopicDoesNotRevealTheDefaultsOfTheBrokers() throws Exception {
+        addUser("creator", AclOperation.CREATE);
+        try (Admin creator = cluster.admin(sasl("PLAIN", "creator", PASSWORD))) {
+            var created = creator.createTopics(List.of(new NewTopic("creator-2", 1, (short) 2)));
+            created.all().get();
+            assertFails(TopicAuthorizationException.class, created.config("creator-2"));
+        }
     }
 
     @ParameterizedTest
@@ -476,6 +520,18 @@ class SecurityTest {
     }
 
     @Test
+    void updatingFeaturesNeedsARightOnTheCluster() throws Exception {
+        addUser("upgrader", AclOperation.ALL);
+        var updates = Map.of("group.version", new FeatureUpdate((short) 1, FeatureUpdate.UpgradeType.UPGRADE));
+        try (Admin user = cluster.admin(sasl("PLAIN", "upgrader", PASSWORD))) {
+            assertFails(
+                    ClusterAuthorizationException.class,
+                    user.updateFeatures(updates, new UpdateFeaturesOptions()).all());
+        }
+        admin.updateFeatures(updates, new UpdateFeaturesOptions()).all().get();
+    }
+
+    @Test
     void describingOptionsNeedsNoOtherRight() throws Exception {
         addUser("tuner", AclOperation.DESCRIBE_CONFIGS);
         var topic = new ConfigResource(ConfigResource.Type.TOPIC, "tuner");
@@ -488,6 +544,160 @@ class SecurityTest {
                             .get(topic)
                             .get("cleanup.policy")
                             .value());
+        }
+    }
+
+    @Test
+    void aClientIdQuotaHoldsBackKafkaAndGrpcClients() throws Exception {
+        addUser("metered", AclOperation.WRITE, AclOperation.READ);
+        admin.alterClientQuotas(List.of(quota("client-id", "slow", "producer_byte_rate", 100_000.0)))
+                .all()
+                .get();
+        admin.alterClientQuotas(List.of(quota("client-id", "slow", "consumer_byte_rate", 300_000.0)))
+                .all()
+                .get();
+        Map<String, Object> options = sasl("PLAIN", "metered", PASSWORD);
+        options.put("client.id", "slow");
+        String value = "x".repeat(300_000);
+
+        // Less one second of burst, the first record holds the second back for 2 s. A slow machine only takes longer.
+        try (var producer = cluster.producer(options)) {
+            assertTakesSeconds(2, () -> {
+                producer.send(new ProducerRecord<>("metered", value)).get();
+                producer.send(new ProducerRecord<>("metered", "x")).get();
+            });
+        }
+        Map<String, Object> grpc = new HashMap<>(options);
+        grpc.put("bootstrap.servers", cluster.grpcBootstrap());
+        try (var producer = new BalsaProducer<>(grpc, new StringSerializer(), new StringSerializer())) {
+            assertTakesSeconds(2, () -> {
+                for (String next : List.of(value, "x")) {
+                    producer.send(new dev.balsa.client.producer.ProducerRecord<>("metered", next))
+                            .get();
+                }
+            });
+        }
+        assertTakesSeconds(1, () -> cluster.read(new TopicPartition("metered", 0), 4, options));
+    }
+
+    private static void assertTakesSeconds(int atLeast, Executable action) {
+        long startNanos = System.nanoTime();
+        assertDoesNotThrow(action);
+        assertTrue(System.nanoTime() - startNanos >= TimeUnit.SECONDS.toNanos(atLeast));
+    }
+
+    private static ClientQuotaAlteration quota(String type, String name, String key, Double value) {
+        return new ClientQuotaAlteration(
+                new ClientQuotaEntity(Map.of(type, name)), List.of(new ClientQuotaAlteration.Op(key, value)));
+    }
+
+    @Test
+    void invalidQuotasFailOneByOne() throws Exception {
+        ClientQuotaAlteration valid = quota("ip", "10.0.0.1", "connection_creation_rate", 5.0);
+        List<ClientQuotaAlteration> all = List.of(
+                valid,
+                quota("ip", "10.0.0.2", "producer_byte_rate", 5.0),
+                quota("ip", "no address", "connection_creation_rate", 5.0),
+                quota("user", "", "producer_byte_rate", 5.0),
+                quota("user", "fraction", "producer_byte_rate", 5.5),
+                quota("user", "zero", "request_percentage", 0.0),
+                quota("group", "g", "producer_byte_rate", 5.0));
+        var results = admin.alterClientQuotas(all).values();
+
+        results.get(valid.entity()).get();
+        all.stream().skip(1).forEach(each -> assertFails(InvalidRequestException.class, results.get(each.entity())));
+        assertEquals(
+                Map.of(valid.entity(), Map.of("connection_creation_rate", 5.0)),
+                admin.describeClientQuotas(
+                                ClientQuotaFilter.contains(List.of(ClientQuotaFilterComponent.ofEntityType("ip"))))
+                        .entities()
+                        .get());
+    }
+
+    @Test
+    void aScramCredentialLogsInUntilItIsDeleted() throws Exception {
+        var info = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 5_000);
+        var set = new UserScramCredentialUpsertion("salted", info, PASSWORD);
+        assertFails(DuplicateResourceException.class, alter(set, set));
+        assertFails(
+                UnacceptableCredentialException.class,
+                alter(new UserScramCredentialUpsertion(
+                        "salted", new ScramCredentialInfo(info.mechanism(), 1), PASSWORD)));
+        alter(set).get();
+        assertFails(
+                ResourceNotFoundException.class,
+                alter(new UserScramCredentialDeletion("salted", ScramMechanism.SCRAM_SHA_256)));
+        assertEquals(
+                List.of(info),
+                admin.describeUserScramCredentials().description("salted").get().credentialInfos());
+        for (String mechanism : List.of("SCRAM-SHA-512", "PLAIN")) {
+            try (Admin user = cluster.admin(sasl(mechanism, "salted", PASSWORD))) {
+                assertEquals(Set.of(), user.listTopics().names().get());
+            }
+        }
+
+        alter(new UserScramCredentialDeletion("salted", info.mechanism())).get();
+        assertFails(
+                ResourceNotFoundException.class,
+                admin.describeUserScramCredentials(List.of("salted")).description("salted"));
+        try (Admin user = cluster.admin(sasl("SCRAM-SHA-512", "salted", PASSWORD))) {
+            assertFails(SaslAuthenticationException.class, user.listTopics().names());
+        }
+    }
+
+    private static Future<Void> alter(UserScramCredentialAlteration... changes) {
+        return admin.alterUserScramCredentials(List.of(changes)).all();
+    }
+
+    @Test
+    void producersQuotasAndCredentialsNeedExactlyTheirRight() throws Exception {
+        record Rule(ResourcePattern resource, AclOperation operation, Function<Admin, Future<?>> call) {}
+        addUser("steward", AclOperation.DESCRIBE);
+        var partition = new TopicPartition("steward", 0);
+        var topic = new ResourcePattern(ResourceType.TOPIC, "steward", PatternType.LITERAL);
+        var whole = new ResourcePattern(ResourceType.CLUSTER, "kafka-cluster", PatternType.LITERAL);
+        var credential = new UserScramCredentialUpsertion(
+                "ward", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4_096), PASSWORD);
+        // A user collects these rights, none of which implies a later one.
+        List<Rule> rules = List.of(
+                new Rule(
+                        topic,
+                        AclOperation.READ,
+                        user -> user.describeProducers(List.of(partition)).all()),
+                new Rule(
+                        whole,
+                        AclOperation.DESCRIBE,
+                        user -> user.describeUserScramCredentials().all()),
+                new Rule(
+                        whole,
+                        AclOperation.DESCRIBE_CONFIGS,
+                        user -> user.describeClientQuotas(ClientQuotaFilter.all())
+                                .entities()),
+                new Rule(
+                        whole,
+                        AclOperation.ALTER_CONFIGS,
+                        user -> user.alterClientQuotas(List.of(quota("user", "ward", "request_percentage", 1.0)))
+                                .all()),
+                new Rule(
+                        whole,
+                        AclOperation.CLUSTER_ACTION,
+                        user -> user.abortTransaction(new AbortTransactionSpec(partition, 1, (short) 0, 0))
+                                .all()),
+                new Rule(
+                        whole,
+                        AclOperation.ALTER,
+                        user -> user.alterUserScramCredentials(List.of(credential))
+                                .all()));
+        try (Admin user = cluster.admin(sasl("PLAIN", "steward", PASSWORD))) {
+            for (Rule rule : rules) {
+                assertFails(AuthorizationException.class, rule.call().apply(user));
+                var grant = new AccessControlEntry("User:steward", "*", rule.operation(), AclPermissionType.ALLOW);
+                admin.createAcls(List.of(new AclBinding(rule.resource(), grant)))
+                        .all()
+                        .get();
+                eventually(
+                        () -> assertDoesNotThrow(() -> rule.call().apply(user).get()));
+            }
         }
     }
 
@@ -540,6 +750,145 @@ class SecurityTest {
             assertEquals(0, login(client, "PLAIN", "\0bystander\0" + PASSWORD).errorCode());
             write.topicData().forEach(topic -> topic.setName("bystander"));
             assertEquals(0, client.call(write, 9, ProduceResponseData.class).throttleTimeMs());
+        }
+    }
+
+    @Test
+    void operatorCallsNeedTheirRightOnTheCluster() throws Exception {
+        addUser("operator", AclOperation.ALL);
+        var partition = new TopicPartition("operator", 0);
+        var whole = new ResourcePattern(ResourceType.CLUSTER, "kafka-cluster", PatternType.LITERAL);
+        try (Admin user = cluster.admin(sasl("PLAIN", "operator", PASSWORD))) {
+            assertFails(
+                    TopicAuthorizationException.class,
+                    user.describeTopics(List.of("foreign")).allTopicNames());
+            List<Supplier<Future<?>>> reads = List.of(
+                    () -> user.listPartitionReassignments().reassignments(),
+                    () -> user.describeLogDirs(List.of(1)).allDescriptions(),
+                    () -> user.describeMetadataQuorum().quorumInfo());
+            List<Supplier<Future<?>>> changes = List.of(
+                    () -> user.alterPartitionReassignments(Map.of(partition, Optional.empty()))
+                            .all(),
+                    () -> user.alterReplicaLogDirs(Map.of(new TopicPartitionReplica("operator", 0, 1), "/none"))
+                            .all(),
+                    () -> user.electLeaders(ElectionType.PREFERRED, Set.of(partition))
+                            .all(),
+                    () -> user.addRaftVoter(9, Uuid.ONE_UUID, Set.of()).all(),
+                    () -> user.removeRaftVoter(9, Uuid.ONE_UUID).all(),
+                    () -> user.unregisterBroker(9).all(),
+                    () -> user.unregisterController(9).all());
+            for (AclOperation right : List.of(AclOperation.DESCRIBE, AclOperation.ALTER)) {
+                var calls = right == AclOperation.DESCRIBE ? reads : changes;
+                calls.forEach(call -> assertFails(ClusterAuthorizationException.class, call.get()));
+                var grant = new AccessControlEntry("User:operator", "*", right, AclPermissionType.ALLOW);
+                admin.createAcls(List.of(new AclBinding(whole, grant))).all().get();
+                calls.forEach(call -> eventually(() -> assertTrue(isAuthorized(call.get()))));
+            }
+        }
+    }
+
+    private static void grant(String user, AclOperation operation, ResourceType type, String name) throws Exception {
+        var entry = new AccessControlEntry("User:" + user, "*", operation, AclPermissionType.ALLOW);
+        var resource = new ResourcePattern(type, name, PatternType.LITERAL);
+        admin.createAcls(List.of(new AclBinding(resource, entry))).all().get();
+    }
+
+    @Test
+    void optionsOfGroupsBrokersAndLoggersNeedTheirRight() throws Exception {
+        addUser("setter", AclOperation.ALL);
+        var group = new ConfigResource(ConfigResource.Type.GROUP, "setter");
+        var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
+        var loggers = new ConfigResource(ConfigResource.Type.BROKER_LOGGER, "1");
+        try (Admin user = cluster.admin(sasl("PLAIN", "setter", PASSWORD))) {
+            Supplier<Future<?>> list = () -> user.listConfigResources().all();
+            assertFails(ClusterAuthorizationException.class, list.get());
+            for (AclOperation right : List.of(AclOperation.DESCRIBE_CONFIGS, AclOperation.ALTER_CONFIGS)) {
+                Function<ConfigResource, Future<?>> call = right == AclOperation.DESCRIBE_CONFIGS
+                        ? resource -> user.describeConfigs(List.of(resource)).all()
+                        : resource -> alterNothing(user, resource);
+                assertFails(AuthorizationException.class, call.apply(group));
+                grant("setter", right, ResourceType.GROUP, "setter");
+                eventually(() -> assertTrue(isAuthorized(call.apply(group))));
+
+                assertFails(ClusterAuthorizationException.class, call.apply(broker));
+                assertFails(ClusterAuthorizationException.class, call.apply(loggers));
+                grant("setter", right, ResourceType.CLUSTER, "kafka-cluster");
+                eventually(() -> assertTrue(isAuthorized(call.apply(broker))));
+                eventually(() -> assertTrue(isAuthorized(call.apply(loggers))));
+                eventually(() -> assertTrue(isAuthorized(list.get())));
+            }
+        }
+    }
+
+    private static Future<?> alterNothing(Admin user, ConfigResource resource) {
+        return user.incrementalAlterConfigs(Map.of(resource, List.of())).all();
+    }
+
+    @Test
+    void offsetsByTopicIdNeedTheRightsOnTheGroupAndTheTopic() throws Exception {
+        addUser("clerk", AclOperation.DESCRIBE_CONFIGS);
+        var described = admin.describeTopics(List.of("clerk")).allTopicNames();
+        Uuid id = described.get().get("clerk").topicId();
+        var partition = new OffsetCommitRequestData.OffsetCommitRequestPartition();
+        var committed = new OffsetCommitRequestData.OffsetCommitRequestTopic().setTopicId(id);
+        committed.partitions().add(partition);
+        var commit = new OffsetCommitRequestData().setGroupId("clerk").setTopics(List.of(committed));
+        var fetched = new OffsetFetchRequestData.OffsetFetchRequestTopics().setTopicId(id);
+        fetched.partitionIndexes().add(0);
+        var group = new OffsetFetchRequestData.OffsetFetchRequestGroup().setGroupId("clerk");
+        var fetch = new OffsetFetchRequestData().setGroups(List.of(group.setTopics(List.of(fetched))));
+        try (RawClient client = connect(1)) {
+            assertEquals(0, login(client, "PLAIN", "\0clerk\0" + PASSWORD).errorCode());
+            assertEquals(Errors.GROUP_AUTHORIZATION_FAILED, errorOf(client, commit));
+            assertEquals(Errors.GROUP_AUTHORIZATION_FAILED, errorOf(client, fetch));
+
+            grant("clerk", AclOperation.READ, ResourceType.GROUP, "clerk");
+            eventually(() -> assertEquals(Errors.TOPIC_AUTHORIZATION_FAILED, errorOf(client, fetch)));
+            grant("clerk", AclOperation.DESCRIBE, ResourceType.TOPIC, "clerk");
+            eventually(() -> assertNotEquals(Errors.TOPIC_AUTHORIZATION_FAILED, errorOf(client, fetch)));
+            assertEquals(Errors.TOPIC_AUTHORIZATION_FAILED, errorOf(client, commit));
+            grant("clerk", AclOperation.READ, ResourceType.TOPIC, "clerk");
+            eventually(() -> assertNotEquals(Errors.TOPIC_AUTHORIZATION_FAILED, errorOf(client, commit)));
+        }
+    }
+
+    private static Errors errorOf(RawClient client, OffsetCommitRequestData commit) throws IOException {
+        var response = client.call(commit, 10, OffsetCommitResponseData.class);
+        var topic = response.topics().getFirst();
+        return Errors.forCode(topic.partitions().getFirst().errorCode());
+    }
+
+    private static Errors errorOf(RawClient client, OffsetFetchRequestData fetch) throws IOException {
+        var response = client.call(fetch, 10, OffsetFetchResponseData.class);
+        var group = response.groups().getFirst();
+        if (group.errorCode() != 0) {
+            return Errors.forCode(group.errorCode());
+        }
+        var topic = group.topics().getFirst();
+        return Errors.forCode(topic.partitions().getFirst().errorCode());
+    }
+
+    @Test
+    void aListingByPatternOmitsTheTransactionsOfOthers() throws Exception {
+        addUser("auditor", AclOperation.DESCRIBE);
+        admin.fenceProducers(List.of("audited-own", "audited-foreign")).all().get();
+        grant("auditor", AclOperation.DESCRIBE, ResourceType.TRANSACTIONAL_ID, "audited-own");
+        var filter = new ListTransactionsOptions().filterOnTransactionalIdPattern("audited-.*");
+        try (Admin user = cluster.admin(sasl("PLAIN", "auditor", PASSWORD))) {
+            eventually(() -> assertEquals(
+                    List.of("audited-own"),
+                    user.listTransactions(filter).all().get().stream()
+                            .map(TransactionListing::transactionalId)
+                            .toList()));
+        }
+    }
+
+    private static boolean isAuthorized(Future<?> call) throws InterruptedException {
+        try {
+            call.get();
+            return true;
+        } catch (ExecutionException e) {
+            return !(e.getCause() instanceof AuthorizationException);
         }
     }
 

@@ -12,8 +12,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.LongStream;
+import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
+import org.apache.kafka.clients.admin.ProducerState;
+import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -43,6 +50,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Both versions of the transaction protocol: Kafka's Java producer speaks version 2, and raw requests version 1. */
@@ -94,6 +102,77 @@ class TransactionTest {
     }
 
     @Test
+    void anOperatorFindsAnOpenTransactionByItsPartitionAndAbortsAllOfIt() throws Exception {
+        TopicPartition partition = topic("pooled");
+        TopicPartition other = topic("pooled-too");
+        try (var producer = cluster.producer(Map.of("transactional.id", "pool-1", "transaction.timeout.ms", 600_000))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>(partition.topic(), "open")).get();
+            producer.send(new ProducerRecord<>(other.topic(), "open")).get();
+            ProducerState open = onlyProducer(partition);
+            assertEquals(OptionalLong.of(0), open.currentTransactionStartOffset());
+
+            var filter = new ListTransactionsOptions().filterProducerIds(List.of(open.producerId()));
+            eventually(() -> assertEquals(List.of("pool-1"), listed(filter.filterOnDuration(0))));
+            assertEquals(List.of(), listed(filter.filterOnDuration(600_000)));
+            assertEquals(List.of("pool-1"), listed(matching("pool-\\d")));
+            assertEquals(List.of(), listed(matching("pool")));
+            assertEquals(Errors.INVALID_REGULAR_EXPRESSION, error(() -> listed(matching("("))));
+
+            assertEquals(
+                    Errors.INVALID_PRODUCER_EPOCH,
+                    error(() -> abort(partition, open.producerId(), open.producerEpoch() + 1)));
+            abort(partition, open.producerId(), open.producerEpoch());
+            assertEquals(OptionalLong.empty(), onlyProducer(partition).currentTransactionStartOffset());
+            assertThrows(KafkaException.class, producer::commitTransaction);
+        }
+        assertEquals(List.of(), cluster.read(other, 1, COMMITTED));
+    }
+
+    /** Flink's pooled ids start with this filter, which has one element per producer and partition. */
+    @Test
+    void aListingFiltersByMoreProducersThanAClusterHasPartitions() throws Exception {
+        try (var producer = cluster.producer(Map.of("transactional.id", "crowded"))) {
+            producer.initTransactions();
+            var described = admin.describeTransactions(List.of("crowded")).description("crowded");
+            long id = described.get().producerId();
+            List<Long> producerIds = LongStream.range(id, id + 60_000).boxed().toList();
+            var filter = new ListTransactionsOptions().filterProducerIds(producerIds);
+            assertTrue(listed(filter).contains("crowded"));
+        }
+    }
+
+    private static ProducerState onlyProducer(TopicPartition partition) throws Exception {
+        List<ProducerState> producers = admin.describeProducers(List.of(partition))
+                .partitionResult(partition)
+                .get()
+                .activeProducers();
+        assertEquals(1, producers.size());
+        return producers.getFirst();
+    }
+
+    private static ListTransactionsOptions matching(String pattern) {
+        return new ListTransactionsOptions().filterOnTransactionalIdPattern(pattern);
+    }
+
+    private static List<String> listed(ListTransactionsOptions filter) throws Exception {
+        return admin.listTransactions(filter).all().get().stream()
+                .map(TransactionListing::transactionalId)
+                .toList();
+    }
+
+    private static void abort(TopicPartition partition, long producerId, int epoch) throws Exception {
+        admin.abortTransaction(new AbortTransactionSpec(partition, producerId, (short) epoch, 0))
+                .all()
+                .get();
+    }
+
+    private static Errors error(Executable call) {
+        return Errors.forException(assertThrows(ExecutionException.class, call).getCause());
+    }
+
+    @Test
     void aSecondProducerFencesTheFirst() throws Exception {
         TopicPartition partition = topic("fencing");
         try (var first = cluster.producer(Map.of("transactional.id", "shared"));
@@ -133,6 +212,23 @@ class TransactionTest {
             producer.commitTransaction();
         }
         assertEquals(List.of("prompt"), values(cluster.read(partition, 2, COMMITTED)));
+    }
+
+    /** Kafka Streams relies on this to recover. */
+    @Test
+    void offsetsAfterATimeoutFenceTheProducer() throws Exception {
+        TopicPartition partition = topic("stalled");
+        try (var producer = cluster.producer(Map.of("transactional.id", "stalled", "transaction.timeout.ms", 5_000));
+                var consumer = cluster.consumer(Map.of("group.id", "stalled"))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>("stalled", "late")).get();
+            assertEquals(List.of(), cluster.read(partition, 1, COMMITTED));
+            var offsets = Map.of(partition, new OffsetAndMetadata(1));
+            assertThrows(
+                    ProducerFencedException.class,
+                    () -> producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata()));
+        }
     }
 
     @Test

@@ -18,11 +18,14 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.FetchSessionHandler;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.TopicPartition;
@@ -46,7 +49,10 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.ResponseHeader;
+import org.apache.kafka.common.utils.internals.LogContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -193,7 +199,7 @@ class WireTest {
         List<byte[]> frames = List.of(
                 new byte[] {-1, -1, -1, -1},
                 new byte[] {0, 0, 0, 0},
-                new byte[] {1, 0, 0, 1},
+                new byte[] {16, 0, 0, 1},
                 "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII),
                 new byte[] {0, 0, 0, 10, 0x7f, 0, 0, 0, 0, 0, 0, 7, -1, -1},
                 hugeArray,
@@ -250,6 +256,47 @@ class WireTest {
             assertEquals(5, response.apiKeys().find(ApiKeys.API_VERSIONS.id).maxVersion());
             assertServes(client);
         }
+    }
+
+    /** Kafka's own session handler builds the requests, and checks the responses. */
+    @Test
+    void fetchSessionReturnsOnlyNewRecordsAndSurvivesItsLoss() throws Exception {
+        cluster.createTopic("session", 3);
+        var session = new FetchSessionHandler(new LogContext(), 1);
+        try (RawClient client = connect()) {
+            assertEquals(Set.of(0, 1, 2), fetch(client, session, 0));
+            assertEquals(Set.of(), fetch(client, session, 0));
+            client.call(produce("session", -1, new byte[1]), 9, ProduceResponseData.class);
+            assertEquals(Set.of(0), fetch(client, session, 0));
+            assertEquals(Set.of(0), fetch(client, session, 0));
+            assertEquals(Set.of(), fetch(client, session, 1));
+
+            client.call(new FetchRequestData().setSessionId(session.sessionId()), 12, FetchResponseData.class);
+            assertNull(fetch(client, session, 1));
+            assertEquals(Set.of(0, 1, 2), fetch(client, session, 1));
+        }
+    }
+
+    /** Returns the partitions of the response, or null if the session handler rejects it. */
+    private static Set<Integer> fetch(RawClient client, FetchSessionHandler session, long offset) throws IOException {
+        short version = 12;
+        var next = session.newBuilder();
+        for (int partition = 0; partition < 3; partition++) {
+            next.add(
+                    new TopicPartition("session", partition),
+                    new FetchRequest.PartitionData(
+                            Uuid.ZERO_UUID, partition == 0 ? offset : 0, -1, 1_000, Optional.empty()));
+        }
+        var changes = next.build();
+        var request = FetchRequest.Builder.forConsumer(version, 0, 1, changes.toSend())
+                .metadata(changes.metadata())
+                .build(version);
+        var response = FetchResponse.of(client.call(request.data(), version, FetchResponseData.class));
+        return session.handleResponse(response, version)
+                ? response.responseData(Map.of(), version).keySet().stream()
+                        .map(TopicPartition::partition)
+                        .collect(Collectors.toSet())
+                : null;
     }
 
     @Test

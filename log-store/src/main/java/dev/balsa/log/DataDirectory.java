@@ -14,7 +14,9 @@ import java.util.UUID;
 /** A formatted data directory and its identity. Holds an exclusive lock until closed. */
 public final class DataDirectory implements AutoCloseable {
     static final String IDENTITY = "balsa.properties";
-    static final String LOCK = "balsa.lock";
+    /** The file that a running broker keeps locked. */
+    public static final String LOCK = "balsa.lock";
+
     private static final String UNFINISHED = "balsa.properties.unfinished";
 
     /** Names tolerated when formatting: the file system's own, and remains of an interrupted format. */

@@ -2,6 +2,7 @@ package dev.balsa.log;
 
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.replica.ReplicaLog;
+import dev.balsa.log.schedule.BackgroundScheduler;
 import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupDescriptor;
@@ -25,14 +26,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A broker's logs across all its data directories. A new replica goes to the directory with the fewest, as in Kafka,
- * and stays there. Each directory has its own journal and threads; they share only the memory and open-file limits.
+ * and stays there. Each directory has its own journal and threads; they share the background scheduler and the memory
+ * and open-file limits.
  */
 public final class LogDirectories implements LogStore {
     private final List<JournaledLogStore> stores;
+    private final BackgroundScheduler scheduler;
     private final Object placementLock = new Object();
 
     /** @param stores the one with the metadata group first */
-    LogDirectories(List<JournaledLogStore> stores) throws IOException {
+    LogDirectories(List<JournaledLogStore> stores, BackgroundScheduler scheduler) throws IOException {
+        this.scheduler = scheduler;
         this.stores = List.copyOf(stores);
         requireDistinct(this.stores);
     }
@@ -49,14 +53,16 @@ public final class LogDirectories implements LogStore {
         LogStoreSettings share = settings.shareOf(directories.size());
         share.requireFileDescriptors(io, directories.size());
         List<JournaledLogStore> stores = new ArrayList<>();
-        List<Throwable> failures = recover(io, directories, share, stores);
+        BackgroundScheduler scheduler = new BackgroundScheduler(System::nanoTime);
+        List<Throwable> failures = recover(io, directories, share, scheduler, stores);
         try {
             if (!failures.isEmpty()) {
                 throw failures.getFirst() instanceof IOException ioFailure
                         ? ioFailure
                         : new IOException(failures.getFirst());
             }
-            return new LogDirectories(stores);
+            io.manageColdReads();
+            return new LogDirectories(stores, scheduler);
         } catch (IOException e) {
             closeAfter(e, stores);
             throw e;
@@ -72,10 +78,11 @@ public final class LogDirectories implements LogStore {
             FileIo io, List<Path> directories, LogStoreSettings settings, MonotonicClock clock) throws IOException {
         LogStoreSettings share = settings.shareOf(directories.size());
         List<JournaledLogStore> stores = new ArrayList<>();
+        BackgroundScheduler scheduler = new BackgroundScheduler(clock);
         for (Path directory : directories) {
-            stores.add(JournaledLogStore.openManual(io, directory, share, clock));
+            stores.add(JournaledLogStore.openManual(io, directory, share, clock, scheduler));
         }
-        return new LogDirectories(stores);
+        return new LogDirectories(stores, scheduler);
     }
 
     private static void closeAfter(IOException failure, List<JournaledLogStore> stores) {
@@ -88,13 +95,17 @@ public final class LogDirectories implements LogStore {
 
     /** @return the failures, in directory order */
     private static List<Throwable> recover(
-            FileIo io, List<Path> directories, LogStoreSettings settings, List<JournaledLogStore> opened) {
+            FileIo io,
+            List<Path> directories,
+            LogStoreSettings settings,
+            BackgroundScheduler scheduler,
+            List<JournaledLogStore> opened) {
         List<Future<JournaledLogStore>> recoveries;
         // Closing the executor waits for all recoveries, so none outlives its directory lock.
         try (ExecutorService threads = Executors.newThreadPerTaskExecutor(
                 Thread.ofPlatform().name("balsa-recover-", 0).factory())) {
             recoveries = directories.stream()
-                    .map(directory -> threads.submit(() -> JournaledLogStore.open(io, directory, settings)))
+                    .map(directory -> threads.submit(() -> JournaledLogStore.open(io, directory, settings, scheduler)))
                     .toList();
         }
         List<Throwable> failures = new ArrayList<>();
@@ -130,6 +141,11 @@ public final class LogDirectories implements LogStore {
     /** One for each directory, the one with the metadata group first. */
     public List<LogDirectory> directories() {
         return List.copyOf(stores);
+    }
+
+    /** The scheduler for all background work of this broker. */
+    public BackgroundScheduler scheduler() {
+        return scheduler;
     }
 
     List<JournaledLogStore> stores() {

@@ -1,11 +1,13 @@
 package dev.balsa.log;
 
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one open data directory, whose logs share a journal. Logs are created and found through {@link
@@ -22,6 +24,13 @@ public interface LogDirectory {
     Path directory();
 
     Space space();
+
+    /** The current logs in this directory. */
+    List<PartitionLog> logs();
+
+    /** Returns null if the group's log is not in this directory. */
+    @Nullable
+    PartitionLog log(RaftGroupId group);
 
     /** The current number of groups. */
     int groupCount();

@@ -6,7 +6,7 @@ import java.io.IOException;
 /**
  * Settings of a log store.
  *
- * @param journalFileBytes size of one journal file, a multiple of 4 KiB; also limits the entry size
+ * @param journalFileBytes size of one journal file, a multiple of 4 KiB; a larger entry gets a larger file
  * @param journalFiles number of journal files, at least 3
  * @param segments segment rolling and indexing
  * @param queueBytes limit on queued writes; exceeding it means that backpressure is broken, and fails the store
@@ -14,6 +14,8 @@ import java.io.IOException;
  * @param reserveBytes reserved disk space: half is a file that is deleted when the disk fills up, half is the
  *     free-space threshold for read-only mode; 0 disables both
  * @param preallocatesJournal whether all journal files are created at startup; otherwise they are added as data arrives
+ * @param copyMinLagBytes the lag from which a replica copies committed entries to its segments, bypassing the journal;
+ *     0 for never
  */
 public record LogStoreSettings(
         int journalFileBytes,
@@ -22,7 +24,8 @@ public record LogStoreSettings(
         long queueBytes,
         long memoryBytes,
         long reserveBytes,
-        boolean preallocatesJournal) {
+        boolean preallocatesJournal,
+        long copyMinLagBytes) {
     /**
      * An estimate of the journal space that one idle group occupies after a checkpoint. An empty group with eight
      * no-ops, five voters and the longest topic name takes twice as much.
@@ -30,6 +33,7 @@ public record LogStoreSettings(
     public static final int JOURNAL_BYTES_PER_GROUP = 512;
 
     private static final long DEFAULT_RESERVE_BYTES = 64L << 20;
+    private static final long DEFAULT_COPY_MIN_LAG_BYTES = 16L << 20;
     private static final int DIRTY_BYTES_DIVISOR = 8;
     private static final int DIRECT_FRAME_DIVISOR = 64;
     private static final int DIRECT_GROUP_DIVISOR = 8;
@@ -55,7 +59,15 @@ public record LogStoreSettings(
             long queueBytes,
             long memoryBytes,
             long reserveBytes) {
-        this(journalFileBytes, journalFiles, segments, queueBytes, memoryBytes, reserveBytes, true);
+        this(
+                journalFileBytes,
+                journalFiles,
+                segments,
+                queueBytes,
+                memoryBytes,
+                reserveBytes,
+                true,
+                DEFAULT_COPY_MIN_LAG_BYTES);
     }
 
     /** With a queue of at most 256 MiB, 128 MiB of entries in memory and 64 MiB in reserve. */
@@ -73,7 +85,31 @@ public record LogStoreSettings(
 
     public LogStoreSettings withPreallocatedJournal(boolean enabled) {
         return new LogStoreSettings(
-                journalFileBytes, journalFiles, segments, queueBytes, memoryBytes, reserveBytes, enabled);
+                journalFileBytes,
+                journalFiles,
+                segments,
+                queueBytes,
+                memoryBytes,
+                reserveBytes,
+                enabled,
+                copyMinLagBytes);
+    }
+
+    public LogStoreSettings withCopyMinLagBytes(long bytes) {
+        return new LogStoreSettings(
+                journalFileBytes,
+                journalFiles,
+                segments,
+                queueBytes,
+                memoryBytes,
+                reserveBytes,
+                preallocatesJournal,
+                bytes);
+    }
+
+    /** Limit on unfinished copies. They count toward the write queue, and must not congest it by themselves. */
+    public long maxCopyBytes() {
+        return queueBytes / 4;
     }
 
     /** Limit on dirty segment data; small relative to the journal, which is delayed while a checkpoint flushes it. */
@@ -106,7 +142,8 @@ public record LogStoreSettings(
                 queueBytes,
                 Math.max(1, memoryBytes / directories),
                 reserveBytes,
-                preallocatesJournal);
+                preallocatesJournal,
+                copyMinLagBytes);
     }
 
     /**

@@ -16,6 +16,9 @@ public interface PartitionLog extends GroupLog {
     /** The log start offset. */
     long startOffset();
 
+    /** The size of the segments and compacted files. */
+    long sizeBytes();
+
     /** Index of the last entry in segments. */
     long storedIndex();
 
@@ -37,6 +40,12 @@ public interface PartitionLog extends GroupLog {
      * timestamp, or -1. Blocks.
      */
     long offsetForTimestamp(long timestampMs, long fromOffset) throws IOException;
+
+    /** The largest timestamp in the files that hold stored records from this offset on, or -1. */
+    long maxTimestampMs(long fromOffset);
+
+    /** The term of the record at an offset, or 0 if it is in no segment. */
+    int termAtOffset(long offset);
 
     // Retention
 

@@ -14,6 +14,7 @@ package dev.balsa.log;
  * @param memoryBytes bytes of durable entries not yet in segments
  * @param scrubbedBytes segment bytes scrubbed
  * @param scrubPasses complete scrub passes
+ * @param copiedBytes bytes that lagging replicas copied to segments, bypassing the journal
  */
 public record StoreStats(
         long frames,
@@ -26,4 +27,5 @@ public record StoreStats(
         long queuedBytes,
         long memoryBytes,
         long scrubbedBytes,
-        long scrubPasses) {}
+        long scrubPasses,
+        long copiedBytes) {}

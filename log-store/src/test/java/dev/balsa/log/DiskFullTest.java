@@ -81,6 +81,21 @@ class DiskFullTest {
         assertEquals(40, log.storedIndex());
     }
 
+    /** No new file triggers the next checkpoint, because the journal has none left. */
+    @Test
+    void checkpointThatMetAFullDiskIsRepeated() {
+        fixture.disk.limitByQuota(used(fixture.disk) - RESERVE_BYTES / 2);
+        for (int i = 1; i <= 80; i++) {
+            fixture.writer().append(log, fixture.write(fixture.data(i, 3_000)));
+        }
+        log.onCommitted(80);
+        fixture.runUntilIdle();
+        assertTrue(fixture.listener.durableTicket < 80, "the journal is full");
+        fixture.disk.limitByQuota(Long.MAX_VALUE);
+        awaitResume();
+        assertEquals(80, fixture.listener.durableTicket);
+    }
+
     /** Terms and votes must become durable even if the caller keeps submitting data. */
     @Test
     void votesStayDurableOnFullDisk() throws IOException {

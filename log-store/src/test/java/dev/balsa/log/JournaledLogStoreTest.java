@@ -241,7 +241,6 @@ class JournaledLogStoreTest {
         PartitionLog log = create(store, descriptor(1, "t", 0));
         LogWriter writer = store.openWriter(listener);
         assertThrows(IllegalArgumentException.class, () -> writer.append(log, write(data(2, 10))));
-        assertThrows(IllegalArgumentException.class, () -> writer.append(log, write(data(1, 64 << 10))));
         assertEquals(1, writer.append(log, write(data(1, 10))));
         store.stepJournal();
         log.onCommitted(1);

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.entry.TestEntries;
+import dev.balsa.log.schedule.BackgroundScheduler;
 import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.Persist;
@@ -60,7 +61,7 @@ class LogDirectoriesTest {
         for (Path path : ALL) {
             stores.add(JournaledLogStore.openManual(disk, path, StoreFixture.SMALL, () -> nowNanos));
         }
-        LogDirectories opened = new LogDirectories(stores);
+        LogDirectories opened = new LogDirectories(stores, new BackgroundScheduler(() -> nowNanos));
         open = opened;
         return opened;
     }

@@ -218,6 +218,11 @@ final class ModelGroup {
         }
     }
 
+    void commitAll() {
+        committed = state.lastIndex();
+        log().onCommitted(committed);
+    }
+
     /** Starts or stops retaining entries near the log start. */
     void toggleRetention() {
         if (log().snapshotMetadata().id().index() < state.baseIndex()) {
@@ -268,6 +273,8 @@ final class ModelGroup {
                                 : ControlPayload.roll(3_000 + random.nextInt(9_000)));
             default -> {
                 int size = random.nextInt(6) == 0 ? random.nextInt(14_000) : random.nextInt(700);
+                // Around and above the size of a journal file.
+                size += size % 400 == 0 ? 50_000 + random.nextInt(60_000) : 0;
                 yield TestEntries.data(index, term, nextOffset, 1 + random.nextInt(3), 1000 + index, size, random);
             }
         };

@@ -14,12 +14,24 @@ public final class RecordingListener implements WriterListener {
     final Map<GroupLog, Long> stored = new ConcurrentHashMap<>();
     final Map<GroupLog, SnapshotMetadata> starts = new ConcurrentHashMap<>();
     final List<String> failures = new CopyOnWriteArrayList<>();
+    final List<GroupLog> failedCopies = new CopyOnWriteArrayList<>();
+    volatile long copiedIndex;
     public volatile long durableTicket;
 
     @Override
     public void onDurable(long ticket) {
         tickets.add(ticket);
         durableTicket = ticket;
+    }
+
+    @Override
+    public void onCopied(GroupLog log, long index) {
+        copiedIndex = index;
+    }
+
+    @Override
+    public void onCopyFailed(GroupLog log) {
+        failedCopies.add(log);
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.balsa.log;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.entry.TestEntries;
 import dev.balsa.log.io.FileIo;
+import dev.balsa.log.schedule.BackgroundScheduler;
 import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.log.write.SegmentWriter;
 import dev.balsa.raft.RaftGroupId;
@@ -37,6 +38,7 @@ public final class StoreFixture {
 
     public CrashFs disk;
     private long nowNanos;
+    final BackgroundScheduler scheduler = new BackgroundScheduler(() -> nowNanos);
     private long seq;
     private @Nullable JournaledLogStore store;
     private @Nullable LogWriter writer;
@@ -69,7 +71,7 @@ public final class StoreFixture {
 
     public void open() throws IOException {
         JournaledLogStore opened =
-                JournaledLogStore.openManual(ioDecorator.apply(disk), DIRECTORY, settings, () -> nowNanos);
+                JournaledLogStore.openManual(ioDecorator.apply(disk), DIRECTORY, settings, () -> nowNanos, scheduler);
         store = opened;
         writer = opened.openWriter(listener);
     }

@@ -55,6 +55,8 @@ final class StoreHistory implements WriterListener {
         long resets;
         long retirements;
         long tornTails;
+        long copies;
+        long cancelledCopies;
         long cutDuringRecovery;
 
         synchronized void add(Totals other) {
@@ -67,6 +69,8 @@ final class StoreHistory implements WriterListener {
             resets += other.resets;
             retirements += other.retirements;
             tornTails += other.tornTails;
+            copies += other.copies;
+            cancelledCopies += other.cancelledCopies;
             cutDuringRecovery += other.cutDuringRecovery;
         }
 
@@ -80,11 +84,13 @@ final class StoreHistory implements WriterListener {
                     + " log resets, "
                     + retirements
                     + " logs found shortened, "
-                    + drops + " drops";
+                    + copies + " copies, " + cancelledCopies + " cancelled copies, " + drops + " drops";
         }
     }
 
     private record Ticket(ModelGroup group, long write) {}
+
+    private record UnfinishedCopy(Ticket ticket, Persist write) {}
 
     private final SplittableRandom random;
     private final Totals totals;
@@ -100,6 +106,7 @@ final class StoreHistory implements WriterListener {
 
     private final Set<RaftGroupId> dropped = new HashSet<>();
     private final Deque<Ticket> tickets = new ArrayDeque<>();
+    private final List<UnfinishedCopy> copies = new ArrayList<>();
     private long acknowledgedTicket;
     private long submittedTicket;
 
@@ -141,7 +148,7 @@ final class StoreHistory implements WriterListener {
     }
 
     private void step() throws IOException {
-        switch (random.nextInt(42)) {
+        switch (random.nextInt(45)) {
             case 0 -> createGroups();
             case 1 -> dropGroup();
             case 2, 3 -> withRandomGroup(group -> submit(group, group.vote()));
@@ -159,6 +166,7 @@ final class StoreHistory implements WriterListener {
             case 37 -> withRandomGroup(this::resetLog);
             case 35 -> restart();
             case 38 -> withRandomGroup(group -> group.log().setServesReaders(random.nextBoolean()));
+            case 39, 40, 41 -> withRandomGroup(this::catchUp);
             default -> {
                 store().stepJournal();
                 background();
@@ -222,8 +230,59 @@ final class StoreHistory implements WriterListener {
     }
 
     private void submit(ModelGroup group, Persist write) {
-        tickets.add(new Ticket(group, group.writes()));
-        assertEquals(++submittedTicket, writer().append(group.log(), write));
+        cancelCopies(group.log());
+        append(new Ticket(group, group.writes()), write);
+    }
+
+    private void append(Ticket ticket, Persist write) {
+        tickets.add(ticket);
+        assertEquals(++submittedTicket, writer().append(ticket.group().log(), write));
+    }
+
+    /** Receives committed entries, and leaves their copies at random stages. */
+    private void catchUp(ModelGroup group) {
+        if (random.nextInt(6) == 0) {
+            // A checkpoint can overtake a vote that waits behind more than a frame of other writes.
+            withRandomGroup(other -> {
+                for (int i = 0; i < 20; i++) {
+                    submit(other, other.append());
+                    other.commit();
+                }
+            });
+            submit(group, group.vote());
+        }
+        for (int left = random.nextInt(1, 8); left > 0 && !disk.isCut(); left--) {
+            Persist write = group.append();
+            if (writer().tryCopy(group.log(), write.entries(), Long.MAX_VALUE, random.nextBoolean())) {
+                group.commitAll();
+                copies.add(new UnfinishedCopy(new Ticket(group, group.writes()), write));
+            } else {
+                submit(group, write);
+            }
+            for (int steps = random.nextInt(5); steps > 0; steps--) {
+                if (random.nextInt(3) == 0) {
+                    store().stepJournal();
+                } else {
+                    background();
+                }
+            }
+        }
+    }
+
+    private void cancelCopies(GroupLog log) {
+        for (UnfinishedCopy copy : takeCopies(log, Long.MAX_VALUE)) {
+            totals.cancelledCopies++;
+            append(copy.ticket(), copy.write());
+        }
+    }
+
+    private List<UnfinishedCopy> takeCopies(GroupLog log, long toIndex) {
+        List<UnfinishedCopy> taken = copies.stream()
+                .filter(copy -> copy.ticket().group().log().equals(log)
+                        && copy.write().entries().getLast().index() <= toIndex)
+                .toList();
+        copies.removeAll(taken);
+        return taken;
     }
 
     private void resetLog(ModelGroup group) {
@@ -327,6 +386,7 @@ final class StoreHistory implements WriterListener {
             totals.checkpoints += store().stats().checkpoints();
         }
         tickets.clear();
+        copies.clear();
         acknowledgedTicket = 0;
         submittedTicket = 0;
         store = null;
@@ -411,6 +471,23 @@ final class StoreHistory implements WriterListener {
             Ticket acknowledged = tickets.remove();
             acknowledged.group().onDurable(acknowledged.write());
         }
+    }
+
+    @Override
+    public void onCopied(GroupLog log, long index) {
+        for (UnfinishedCopy copy : takeCopies(log, index)) {
+            totals.copies++;
+            assertTrue(
+                    tickets.stream()
+                            .noneMatch(ticket -> ticket.group() == copy.ticket().group()),
+                    "a copy overtook a write");
+            copy.ticket().group().onDurable(copy.ticket().write());
+        }
+    }
+
+    @Override
+    public void onCopyFailed(GroupLog log) {
+        cancelCopies(log);
     }
 
     @Override

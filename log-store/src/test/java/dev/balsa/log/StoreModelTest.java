@@ -46,6 +46,8 @@ class StoreModelTest {
             assertTrue(totals.truncations > histories, "truncations");
             assertTrue(totals.resets > histories, "log resets");
             assertTrue(totals.retirements > histories, "logs that were shortened");
+            assertTrue(totals.copies > histories, "copies");
+            assertTrue(totals.cancelledCopies > histories, "cancelled copies");
             assertTrue(totals.tornTails > 0, "torn tails");
             assertEquals(totals.steps, (long) histories * STEPS_PER_HISTORY);
         }

@@ -1,5 +1,6 @@
 package dev.balsa.log;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,6 +10,7 @@ import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Persist;
+import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;
@@ -36,6 +38,7 @@ class StoreThreadsTest {
     /** Keeps writes in flight for each of its groups, like a Raft event loop. */
     private static final class Loop implements WriterListener, Runnable {
         private final BlockingQueue<Long> durable = new LinkedBlockingQueue<>();
+        private final BlockingQueue<Long> copied = new LinkedBlockingQueue<>();
         private final List<GroupLog> logs;
         private final LogWriter writer;
         private final SplittableRandom random = new SplittableRandom(1);
@@ -61,7 +64,7 @@ class StoreThreadsTest {
                                         List.of(TestEntries.data(index, 1, index - 1, 1, 1, 2_000, random)),
                                         List.of()));
                     }
-                    await(ticket);
+                    await(durable, ticket);
                     for (GroupLog log : logs) {
                         log.onCommitted(index);
                     }
@@ -72,10 +75,10 @@ class StoreThreadsTest {
             }
         }
 
-        private void await(long ticket) throws InterruptedException {
+        private static void await(BlockingQueue<Long> reports, long ticket) throws InterruptedException {
             long acknowledged = 0;
             while (acknowledged < ticket) {
-                Long next = durable.poll(30, TimeUnit.SECONDS);
+                Long next = reports.poll(30, TimeUnit.SECONDS);
                 if (next == null) {
                     throw new IllegalStateException(
                             "ticket " + ticket + " was not acknowledged; the last one was " + acknowledged);
@@ -90,11 +93,54 @@ class StoreThreadsTest {
         }
 
         @Override
+        public void onCopied(GroupLog log, long index) {
+            copied.add(index);
+        }
+
+        @Override
         public void onStored(GroupLog log, long index) {}
 
         @Override
         public void onFailed(String cause) {
             outcome = cause;
+        }
+    }
+
+    /** A cancelled copy and the direct write that replaces it may write the same range of a segment at once. */
+    @Test
+    void copiesRaceWithTheWritesThatCancelThem(@TempDir Path temp) throws IOException, InterruptedException {
+        NioFileIo io = new NioFileIo();
+        Path directory = temp.resolve("data");
+        LogStoreSettings settings = new LogStoreSettings(512 << 10, 4, new SegmentSettings(256 << 10, 4 << 10));
+        DataDirectory.format(io, directory, new DataDirectory.Identity("c", 1, new UUID(1, 2), List.of()));
+        List<Entry> entries = new ArrayList<>();
+        try (JournaledLogStore store = JournaledLogStore.open(io, directory, settings)) {
+            GroupLog log = store.create(List.of(StoreFixture.descriptor(1))).getFirst();
+            log.recovered();
+            Loop loop = new Loop(store, List.of(log));
+            for (long index = 1; index <= 500; index++) {
+                Entry entry = TestEntries.data(index, 1, index - 1, 1, 1, loop.random.nextInt(20_000), loop.random);
+                entries.add(entry);
+                if (loop.writer.tryCopy(log, List.of(entry), Long.MAX_VALUE, false) && loop.random.nextBoolean()) {
+                    Loop.await(loop.copied, index);
+                } else {
+                    Loop.await(
+                            loop.durable,
+                            loop.writer.append(log, new Persist(index, 0, null, List.of(entry), List.of())));
+                    log.onCommitted(index);
+                }
+            }
+        }
+        try (JournaledLogStore store = JournaledLogStore.open(io, directory, settings)) {
+            for (Entry entry : entries) {
+                assertArrayEquals(
+                        entry.frame(),
+                        store.groups()
+                                .getFirst()
+                                .read(entry.index(), 1)
+                                .getFirst()
+                                .frame());
+            }
         }
     }
 

@@ -38,7 +38,8 @@ public final class BalsaCluster implements LogCluster {
                 .commandTimeout(Await.TIMEOUT);
     }
 
-    static Path distribution(String subject) {
+    /** Returns the directory of a subject's distribution. */
+    public static Path distribution(String subject) {
         return Path.of(subject.equals(ClusterScenario.BALSA) ? System.getProperty("balsa.distribution", "") : subject)
                 .toAbsolutePath();
     }
@@ -177,7 +178,7 @@ public final class BalsaCluster implements LogCluster {
     }
 
     public void awaitHealthy() throws IOException {
-        ClusterHealth.await(admin(), Await.TIMEOUT, ClusterHealth.isComplete(processes.brokers()), () -> {});
+        ClusterHealth.await(admin(), Await.TIMEOUT, ClusterHealth.isComplete(processes.brokers()));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.balsa.bench.compare;
 
 import dev.balsa.bench.cluster.Client;
+import dev.balsa.bench.cluster.Cluster;
 import dev.balsa.bench.runner.Machine;
 import dev.balsa.bench.runner.Runner;
 import dev.balsa.bench.runner.Scenario;
@@ -30,6 +31,16 @@ import picocli.CommandLine.Option;
 public final class ClientRun extends Scenario {
     static final String RECORDS_PER_SECOND = "Records/s";
     static final String ACK_P99 = "Ack, p99 ms";
+    static final String BROKER_LOAD = "Broker CPU, % of a core";
+    static final String CLIENT_LOAD = "Client CPU, % of a core";
+
+    static final List<String> JVM_OPTIONS = List.of(
+            "-Xms512m",
+            "-Xmx512m",
+            "-XX:+UseG1GC",
+            "--enable-native-access=ALL-UNNAMED",
+            "--sun-misc-unsafe-memory-access=allow",
+            "-DBALSA_LOG_LEVEL=error");
 
     /** Caps the warm-up's share of the time spent filling the topic to consume. */
     private static final double MAX_FILL_SECONDS = 20;
@@ -63,6 +74,10 @@ public final class ClientRun extends Scenario {
     @Option(names = "--seconds")
     private double seconds;
 
+    /** If set, the topic already holds so many records, and each pass over them is measured. */
+    @Option(names = "--stored-records")
+    private long storedRecords;
+
     @Option(names = "--broker-pid")
     private List<Long> brokers = List.of();
 
@@ -73,9 +88,33 @@ public final class ClientRun extends Scenario {
         super(1);
     }
 
+    /** Returns the command line of a run, as a mutable list. */
+    static List<String> arguments(
+            Cluster cluster, Client client, Load load, String topic, double warmUpSeconds, double seconds)
+            throws IOException {
+        List<String> arguments = new ArrayList<>(List.of(
+                "client",
+                "--load=" + load,
+                "--client=" + client,
+                "--topic=" + topic,
+                "--warm-up=" + warmUpSeconds,
+                "--seconds=" + seconds));
+        cluster.pids().forEach(pid -> arguments.add("--broker-pid=" + pid));
+        cluster.clientOptions(client).forEach((key, value) -> arguments.add("--connection=" + key + "=" + value));
+        return arguments;
+    }
+
     @Override
     protected void run(Runner runner) throws IOException {
-        runner.once("", contender.label, this::measure);
+        runner.once("", contender.label, storedRecords > 0 ? this::measurePasses : this::measure);
+    }
+
+    private void measurePasses(Trial trial) throws Exception {
+        warmUpReads(trial, storedRecords);
+        long endNanos = System.nanoTime() + trial.seconds(seconds).toNanos();
+        do {
+            measure(trial);
+        } while (System.nanoTime() - endNanos < 0);
     }
 
     private void measure(Trial trial) throws Exception {
@@ -84,6 +123,8 @@ public final class ClientRun extends Scenario {
         meter.atBoundaries(() -> usage.add(Machine.usage(brokers)));
         if (load.isTransactional()) {
             transact(trial, meter);
+        } else if (storedRecords > 0) {
+            read(storedRecords, meter);
         } else if (load == Load.READ) {
             consume(trial, meter);
         } else {
@@ -112,6 +153,10 @@ public final class ClientRun extends Scenario {
                 trial,
                 load.isTransactional() ? "Commit to visibility" : "End to end",
                 result.latencies().get(EndToEndLoad.CONSUMED));
+        if (load.isSparse() && result.bytes() > 0) {
+            trial.add(BROKER_LOAD, 100 * usage.cpuSeconds() / result.seconds());
+            trial.add(CLIENT_LOAD, 100 * result.cpuSecondsPerGb() * result.bytes() / 1e9 / result.seconds());
+        }
         // A short warm-up may complete no record.
         if (result.bytes() > 0) {
             trial.add("Broker CPU, s/GB", usage.cpuSeconds() / (result.bytes() / 1e9));
@@ -147,7 +192,7 @@ public final class ClientRun extends Scenario {
     }
 
     private void produce(Workload workload, Meter meter) throws Exception {
-        if (load == Load.END_TO_END) {
+        if (load == Load.END_TO_END || load.isSparse()) {
             EndToEndLoad run = new EndToEndLoad(workload, meter);
             run.run(sink(run.acknowledgements()), source(true));
         } else {
@@ -171,11 +216,15 @@ public final class ClientRun extends Scenario {
                 load.workload(Duration.ZERO, trial.seconds(Math.min(warmUpSeconds, MAX_FILL_SECONDS) + seconds), 0),
                 fill);
         long records = fill.result().records();
+        warmUpReads(trial, records);
+        read(records, meter);
+    }
+
+    private void warmUpReads(Trial trial, long records) throws IOException {
         long warmNanos = System.nanoTime() + trial.seconds(warmUpSeconds).toNanos();
         do {
             read(records, newMeter());
         } while (System.nanoTime() - warmNanos < 0);
-        read(records, meter);
     }
 
     private void read(long records, Meter meter) throws IOException {

@@ -49,14 +49,6 @@ public final class Comparison extends Scenario {
     private static final int LONGER = 3;
     private static final double SETTLE_SECONDS = 2;
 
-    private static final List<String> CLIENT_JVM_OPTIONS = List.of(
-            "-Xms512m",
-            "-Xmx512m",
-            "-XX:+UseG1GC",
-            "--enable-native-access=ALL-UNNAMED",
-            "--sun-misc-unsafe-memory-access=allow",
-            "-DBALSA_LOG_LEVEL=error");
-
     /** Durations in seconds, and the default workloads. */
     enum Profile {
         BRIEF(15, 8, 10),
@@ -78,10 +70,11 @@ public final class Comparison extends Scenario {
                 // Filling the topic to read also warms up the brokers for producing.
                 case BRIEF -> List.of(Load.READ, Load.KIB);
                 case QUICK ->
-                    Stream.of(Load.values())
+                    FULL.loads().stream()
                             .filter(load -> !SPAN_CHECKPOINTS.contains(load))
                             .toList();
-                case FULL -> List.of(Load.values());
+                case FULL ->
+                    Stream.of(Load.values()).filter(load -> !load.isSparse()).toList();
             };
         }
     }
@@ -206,19 +199,11 @@ public final class Comparison extends Scenario {
         Cluster cluster = Objects.requireNonNull(clusters.get(contender.system()));
         Client client = contender == Contender.BALSA && !usesKafkaClient ? Client.BALSA : Client.KAFKA;
         String topic = trial.directory().getFileName().toString();
-        List<String> arguments = new ArrayList<>(List.of(
-                "client",
-                "--load=" + load,
-                "--contender=" + contender,
-                "--client=" + client,
-                "--topic=" + topic,
-                "--warm-up=" + warmUpSeconds,
-                "--seconds=" + seconds));
-        cluster.pids().forEach(pid -> arguments.add("--broker-pid=" + pid));
-        cluster.clientOptions(client).forEach((key, value) -> arguments.add("--connection=" + key + "=" + value));
+        List<String> arguments = ClientRun.arguments(cluster, client, load, topic, warmUpSeconds, seconds);
+        arguments.add("--contender=" + contender);
         cluster.createTopic(topic, load.partitions, contender.topicOptions());
         try {
-            return trial.fork(CLIENT_JVM_OPTIONS, arguments);
+            return trial.fork(ClientRun.JVM_OPTIONS, arguments);
         } finally {
             cluster.deleteTopic(topic);
             trial.pause(SETTLE_SECONDS);

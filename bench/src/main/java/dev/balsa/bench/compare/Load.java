@@ -19,6 +19,9 @@ enum Load {
     STEADY("1 KiB, 6 partitions, 5,000 records/s, linger 0", 6, 1024, 5_000),
     IDLE("1 KiB, 1 partition, 20 records/s, linger 0", 1, 1024, 20),
     END_TO_END("1 KiB, 6 partitions, 1,000 records/s, linger 0, to the consumer", 6, 1024, 1_000),
+    NARROW("1 KiB, 6 partitions, 200 records/s, linger 0, to the consumer", 6, 1024, 200),
+    WIDE("1 KiB, 2,000 partitions, 200 records/s, linger 0, to the consumer", 2_000, 1024, 200),
+    WIDE_KEYS("1 KiB, 2,000 partitions, random keys, 200 records/s, linger 0, to the consumer", 2_000, 1024, 200),
     READ("consume 1 KiB records from the page cache, 6 partitions", 6, 1024, 0),
     TRANSACTIONS_1("transactions of 10 records of 100 B over 3 partitions, 1 producer", 3, 100, 0),
     TRANSACTIONS_16("transactions of 10 records of 100 B over 3 partitions, 16 producers", 3, 100, 0);
@@ -43,7 +46,7 @@ enum Load {
             case STEADY -> EnumSet.of(Contender.BALSA, Contender.KAFKA, Contender.KAFKA_FSYNC, Contender.NATS);
             case SMALL, MANY, IDLE -> EnumSet.of(Contender.BALSA, Contender.KAFKA, Contender.KAFKA_FSYNC);
             case TEN, THOUSAND -> EnumSet.of(Contender.BALSA);
-            case TEXT, END_TO_END, READ, TRANSACTIONS_1, TRANSACTIONS_16 ->
+            case TEXT, END_TO_END, NARROW, WIDE, WIDE_KEYS, READ, TRANSACTIONS_1, TRANSACTIONS_16 ->
                 EnumSet.of(Contender.BALSA, Contender.KAFKA);
         };
     }
@@ -53,13 +56,18 @@ enum Load {
         return perSecond > 0;
     }
 
+    /** Whether the workload belongs to {@link WideConsumer}, and to no profile of the comparison. */
+    boolean isSparse() {
+        return this == NARROW || this == WIDE || this == WIDE_KEYS;
+    }
+
     boolean isTransactional() {
         return this == TRANSACTIONS_1 || this == TRANSACTIONS_16;
     }
 
     Workload workload(Duration warmUp, Duration duration, double rate) {
         Payloads.Kind payload = this == TEXT ? Payloads.Kind.TEXT : Payloads.Kind.RANDOM;
-        int keys = this == MANY || this == TEN || this == THOUSAND ? 100_000 : 0;
+        int keys = this == MANY || this == TEN || this == THOUSAND || this == WIDE_KEYS ? 100_000 : 0;
         return new Workload(recordBytes, payload, Long.MAX_VALUE, warmUp, duration, rate, keys, 1);
     }
 

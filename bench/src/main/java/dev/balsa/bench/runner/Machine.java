@@ -65,6 +65,13 @@ public final class Machine {
         return usage(pids).cpuSeconds();
     }
 
+    /** Returns the user plus system time of this process's children that have ended. */
+    public static double endedChildrenCpuSeconds() {
+        String stat = read("self/stat");
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+        return (Long.parseLong(fields[USER_FIELD + 2]) + Long.parseLong(fields[SYSTEM_FIELD + 2])) / TICKS_PER_SECOND;
+    }
+
     public static double ownCpuSeconds() {
         return cpuSeconds(List.of(ProcessHandle.current().pid()));
     }

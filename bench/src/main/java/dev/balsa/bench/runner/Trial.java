@@ -1,11 +1,13 @@
 package dev.balsa.bench.runner;
 
 import dev.balsa.chaos.cluster.ExitHook;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.StringJoiner;
 import org.HdrHistogram.Histogram;
 
 /** One subject in one round: where its files go, how long it measures, and where its samples go. */
@@ -89,12 +91,20 @@ public final class Trial {
 
     /** Runs one round of a scenario in a new JVM, which shares no JIT state, and returns its samples. */
     public List<Report.Sample> fork(List<String> jvmOptions, List<String> arguments) throws Exception {
+        return fork(jvmOptions, List.of(), arguments);
+    }
+
+    /** @param libraries class path entries that take precedence over this JVM's */
+    public List<Report.Sample> fork(List<String> jvmOptions, List<Path> libraries, List<String> arguments)
+            throws Exception {
+        StringJoiner classPath = new StringJoiner(File.pathSeparator);
+        libraries.forEach(library -> classPath.add(library.toString()));
+        classPath.add(System.getProperty("java.class.path"));
         Path json = directory.resolve("fork.json");
         Path log = directory.resolve("fork.log");
         List<String> command = new ArrayList<>(List.of(Machine.jdkTool("java")));
         command.addAll(jvmOptions);
-        command.addAll(List.of(
-                "-cp", System.getProperty("java.class.path"), runner.main().getName()));
+        command.addAll(List.of("-cp", classPath.toString(), runner.main().getName()));
         command.addAll(arguments);
         command.addAll(List.of("--rounds=1", "--scale=" + runner.scale(), "--work=" + directory, "--json=" + json));
         Process process = new ProcessBuilder(command)

@@ -47,6 +47,9 @@ public final class Compaction extends ClusterScenario {
     private static final int PADDING_BYTES = 512 << 10;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(150);
 
+    /** Gives 40 samples above the 99th percentile. */
+    private static final int QUIET_SECONDS = 20;
+
     /** Every fourth new key is followed by an update of a random earlier one. */
     private static final int KEYS_PER_UPDATE = 4;
 
@@ -94,7 +97,7 @@ public final class Compaction extends ClusterScenario {
             };
             // The quiet phase polls as well, so that cleaning is the only difference. Its first run is a warm-up.
             Trial.Step idle = () -> {
-                long endNanos = System.nanoTime() + trial.seconds(10).toNanos();
+                long endNanos = System.nanoTime() + trial.seconds(QUIET_SECONDS).toNanos();
                 Await.poll(
                         "the end of the quiet phase",
                         Await.TIMEOUT,
@@ -111,7 +114,7 @@ public final class Compaction extends ClusterScenario {
                     .all()
                     .get();
             Histogram cleaning = load.latenciesDuring(
-                    () -> Await.poll("the end of compaction", Await.TIMEOUT, POLL_INTERVAL, isCleaned));
+                    () -> Await.poll("the end of compaction", Duration.ofHours(1), POLL_INTERVAL, isCleaned));
             double seconds = Await.secondsSince(startNanos);
             if (load.failures() > 0) {
                 throw new IllegalStateException(load.failures() + " writes failed");

@@ -27,13 +27,21 @@ import picocli.CommandLine.Option;
             "Brokers get a 1 GiB heap and 20,000 file descriptors. A trial takes two to four minutes."
         })
 public final class Density extends ClusterScenario {
-    private static final double SETTLE_SECONDS = 20;
-    private static final double MEASURED_SECONDS = 10;
+
     private static final Duration INTERVAL = Duration.ofMillis(500);
     private static final int VICTIM = 2;
 
     @Option(names = "--partitions", paramLabel = "N")
     private int partitions = 10_000;
+
+    @Option(
+            names = "--settle-seconds",
+            paramLabel = "S",
+            description = "The pause before CPU time is measured for half as long. The JIT compiler needs minutes.")
+    private int settleSeconds = 20;
+
+    @Option(names = "--idle-only", description = "End each trial after the measurements of the idle cluster.")
+    private boolean idleOnly;
 
     public Density() {
         super(1);
@@ -52,18 +60,22 @@ public final class Density extends ClusterScenario {
             List<Long> pids = cluster.pids();
             trial.add("Disk per empty broker, MiB", settledMib(trial.directory().toFile()) / Cluster.BROKERS);
             topics.create(trial, cluster);
-            trial.pause(SETTLE_SECONDS);
+            trial.pause(settleSeconds);
             trial.add(
-                    "Idle CPU per broker, % of a core", Machine.cpuPercent(pids, () -> trial.pause(MEASURED_SECONDS)));
+                    "Idle CPU per broker, % of a core",
+                    Machine.cpuPercent(pids, () -> trial.pause(settleSeconds / 2.0)));
             trial.add("Resident memory per broker, MiB", Machine.residentMib(pids));
             trial.add("Open files per broker", Machine.openFiles(pids));
+            if (idleOnly) {
+                return;
+            }
             Client client = cluster.client();
             try (RecordSource source = client.source(
                     cluster.clientOptions(client), topics.names().getFirst(), topics.partitionsEach(), false)) {
-                poll(source, trial.seconds(SETTLE_SECONDS));
+                poll(source, trial.seconds(settleSeconds));
                 trial.add(
                         "CPU with a consumer waiting on one topic, %",
-                        Machine.cpuPercent(pids, () -> poll(source, trial.seconds(MEASURED_SECONDS))));
+                        Machine.cpuPercent(pids, () -> poll(source, trial.seconds(settleSeconds / 2.0))));
             }
             writeFirst(trial, cluster, topics);
             failOver(trial, cluster, topics);

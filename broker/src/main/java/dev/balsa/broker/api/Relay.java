@@ -9,20 +9,16 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface Relay {
     /** Returns the handler's response or its failure. Cancelling the future cancels the request. */
-    CompletableFuture<byte[]> send(RequestContext context, int brokerId, byte[] request, long timeoutNanos);
-
-    /** Returns a relay to the handlers of another protocol. This one reaches those of the web console. */
-    Relay forProtocol(String protocol);
+    CompletableFuture<byte[]> send(
+            RequestContext context, int brokerId, String protocol, byte[] request, long timeoutNanos);
 
     /**
      * The receiving side, found with {@link java.util.ServiceLoader}. Its broker need not have a listener for the
      * protocol.
      */
     interface Handler {
-        /** The name of the protocol; empty for the web console. */
-        default String protocol() {
-            return "";
-        }
+        /** The name by which senders select this handler. */
+        String protocol();
 
         /** Must not block, and must not relay the request again. */
         CompletableFuture<byte[]> handle(BrokerApi api, RequestContext context, byte[] request);

@@ -17,10 +17,24 @@ public interface RequestContext {
     String listener();
     /** The client's IP address, which ACLs can restrict; empty if unknown. */
     String clientHost();
+
+    /** The name that the client gives itself, which selects quotas. Untrusted text; empty if it sent none. */
+    default String clientId() {
+        return "";
+    }
     /** The time until the client's deadline, or {@link Long#MAX_VALUE} if it has none. */
     long remainingNanos();
     /** Whether the client has cancelled the request or disconnected. */
     boolean isCancelled();
+
+    /** Whether a response could still reach the client. */
+    default boolean isConnected() {
+        return !isCancelled();
+    }
+
+    /** Closes the client's connection without a response, if the protocol has no error that means the same. */
+    default void disconnect(String reason) {}
+
     /**
      * Replaces the cancellation handler. It runs immediately if the request is already cancelled, on any thread, and
      * possibly more than once.

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -58,6 +59,11 @@ public final class ClockExchange implements Discovery {
     @Override
     public int minIntervalMs(int nodeId) {
         return probes.minIntervalMs(nodeId);
+    }
+
+    @Override
+    public Optional<String> checkSender(NodeState response) {
+        return probes.checkSender(response);
     }
 
     @Override

@@ -35,6 +35,9 @@ public final class Prober implements AutoCloseable {
     /** Applies while a request would repeat the last one. Half the time after which a peer counts as silent. */
     private static final int UNCHANGED_INTERVAL_MS = 750;
 
+    /** Only a node's own requests sample the peer's clock and verify its address. */
+    private static final int CLOCK_INTERVAL_MS = 2_000;
+
     private static final int TIMEOUT_MS = 5_000;
     private static final int CONNECTED_TIMEOUT_MS = 30_000;
     private static final int FIRST_LOG_MS = 2_000;
@@ -51,10 +54,14 @@ public final class Prober implements AutoCloseable {
         @Nullable
         NodeState answered;
 
+        /** The state of the channel at that answer. */
+        ConnectivityState answeredIn = ConnectivityState.IDLE;
+
         String endpoint = "";
         String problem = "";
         int failures;
         long sentMs;
+        long probedByPeerMs;
         long dueMs;
         long logDueMs;
 
@@ -75,6 +82,7 @@ public final class Prober implements AutoCloseable {
     private final Map<Integer, Integer> reconnects = new ConcurrentHashMap<>();
     private final Set<Integer> misdirected = ConcurrentHashMap.newKeySet();
     private long nowMs;
+    private long refreshedMs = -1;
     private boolean brokerRunning;
 
     /** @param thread the node's thread; it must handle {@link UncheckedIOException} */
@@ -98,6 +106,11 @@ public final class Prober implements AutoCloseable {
         return misdirected.contains(nodeId);
     }
 
+    /** How many ticks the owner may run together. While the broker runs, no timer is finer than the probe interval. */
+    public int ticksPerWakeUp() {
+        return brokerRunning ? (int) (INTERVAL_MS - nowMs % INTERVAL_MS) / TICK_MS : 1;
+    }
+
     /** Advances time and expires probes. */
     public void tick(Discovery discovery) {
         nowMs += TICK_MS;
@@ -111,9 +124,11 @@ public final class Prober implements AutoCloseable {
 
     /** Sends the probes that are due. */
     public void poll(Discovery discovery) {
-        if (!peers.isEmpty() && peers.values().stream().noneMatch(this::isDue) && nowMs % INTERVAL_MS != 0) {
+        boolean isRefreshDue = nowMs % INTERVAL_MS == 0 && nowMs != refreshedMs;
+        if (!isRefreshDue && !peers.isEmpty() && peers.values().stream().noneMatch(this::isDue)) {
             return;
         }
+        refreshedMs = nowMs;
         NavigableMap<Integer, List<String>> targets = discovery.targets();
         for (int id : List.copyOf(peers.keySet())) {
             if (!targets.containsKey(id)) {
@@ -147,6 +162,11 @@ public final class Prober implements AutoCloseable {
         return nowMs;
     }
 
+    /** Records a peer's accepted request. It compares the same lineages as a request in the other direction. */
+    void onProbedBy(int nodeId) {
+        peer(nodeId).probedByPeerMs = nowMs;
+    }
+
     void probeNow(int nodeId) {
         peer(nodeId).dueMs = nowMs;
         peer(nodeId).answered = null;
@@ -173,12 +193,16 @@ public final class Prober implements AutoCloseable {
             peer.endpoint = endpoints.get(Math.floorMod(peer.failures, endpoints.size()));
             peer.channel = channels.apply(peer.endpoint);
         }
+        if (brokerRunning && peer.answered != null && peer.channel.getState(false) != peer.answeredIn) {
+            // The peer may have restarted with an empty directory, and then waits only briefly for survivors to call.
+            peer.answered = null;
+        }
         if (brokerRunning && peer.answered != null && nowMs - peer.sentMs < discovery.minIntervalMs(id)) {
             peer.dueMs = nowMs + INTERVAL_MS;
             return;
         }
         NodeState request = discovery.request(id);
-        if (brokerRunning && request.equals(peer.answered) && nowMs - peer.sentMs < UNCHANGED_INTERVAL_MS) {
+        if (brokerRunning && request.equals(peer.answered) && !isRepetitionDue(peer, request)) {
             peer.dueMs = nowMs + INTERVAL_MS;
             return;
         }
@@ -210,6 +234,13 @@ public final class Prober implements AutoCloseable {
                 }));
     }
 
+    /** One exchange serves both nodes, so the higher id leaves it to the lower one. */
+    private boolean isRepetitionDue(Peer peer, NodeState request) {
+        int intervalMs = UNCHANGED_INTERVAL_MS + (request.getNodeId() > request.getReceiverId() ? INTERVAL_MS : 0);
+        return nowMs - Math.max(peer.sentMs, peer.probedByPeerMs) >= intervalMs
+                || nowMs - peer.sentMs >= CLOCK_INTERVAL_MS;
+    }
+
     private void responded(Discovery discovery, Peer peer, NodeState request, NodeState response) {
         int id = request.getReceiverId();
         boolean foreign = !request.getClusterId().isEmpty()
@@ -233,6 +264,9 @@ public final class Prober implements AutoCloseable {
         peer.problem = "";
         if (!request.getComplete()) {
             peer.answered = request;
+            if (brokerRunning && peer.channel != null) {
+                peer.answeredIn = peer.channel.getState(false);
+            }
         }
         try {
             discovery.onResponse(request, response);

@@ -18,6 +18,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -266,9 +267,13 @@ public final class RollbackDetector implements Discovery, PeerAdmission, Verifie
 
     @Override
     public NodeState onRequest(NodeState request) throws IOException {
+        Contact before = contacts.get(request.getNodeId());
         List<String> abandoned = verify(request, false) instanceof Verdict.Verified && exchangeFences(request)
                 ? receive(request, false)
                 : List.of();
+        if (!Objects.equals(before, contacts.get(request.getNodeId()))) {
+            prober.onProbedBy(request.getNodeId());
+        }
         Detail detail = request.getComplete() ? Detail.COMPLETE : request.getBrief() ? Detail.BRIEF : Detail.PAIR;
         return state(request.getNodeId(), detail)
                 .addAllAbandonedBranches(abandoned)

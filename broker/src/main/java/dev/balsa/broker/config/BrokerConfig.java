@@ -6,12 +6,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** A parsed broker configuration: a valid value and its source for every option. */
 public final class BrokerConfig {
     /** @param text the unparsed value */
-    private record Setting(Object value, String text, ConfigSource source) {}
+    private record Setting(Object value, String text, ConfigSource source) {
+        String canonical() {
+            return value instanceof Number || value instanceof Boolean || value instanceof String
+                    ? value.toString()
+                    : text;
+        }
+    }
 
     private final Map<String, Setting> settings;
 
@@ -27,6 +34,10 @@ public final class BrokerConfig {
         <T> void set(ConfigKey<T> key, String text, ConfigSource source) {
             Object value = Objects.requireNonNull(key.parse(text));
             settings.put(key.name(), new Setting(value, text, source));
+        }
+
+        void setUnused(String name, String value, ConfigSource source) {
+            settings.put(name, new Setting(value, value, source));
         }
 
         BrokerConfig build() {
@@ -46,6 +57,26 @@ public final class BrokerConfig {
 
     public ConfigSource source(ConfigKey<?> key) {
         return setting(key).source();
+    }
+
+    /** Returns the options that are set, with sizes in bytes. */
+    public SortedMap<String, String> explicit() {
+        SortedMap<String, String> explicit = new TreeMap<>();
+        settings.forEach((name, setting) -> {
+            if (setting.source() != ConfigSource.DEFAULT) {
+                explicit.put(name, setting.canonical());
+            }
+        });
+        return explicit;
+    }
+
+    /** Returns the defaults of topic options that are set. */
+    public SortedMap<String, String> topicDefaults() {
+        SortedMap<String, String> defaults = explicit();
+        defaults.keySet()
+                .retainAll(
+                        BrokerKeys.TOPIC_DEFAULTS.stream().map(ConfigKey::name).toList());
+        return defaults;
     }
 
     /** Returns {@code log.dirs}, or else {@code log.dir}; empty if neither is set. */

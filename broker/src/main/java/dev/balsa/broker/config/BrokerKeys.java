@@ -5,6 +5,7 @@ import dev.balsa.common.config.ConfigType;
 import dev.balsa.common.net.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -63,18 +64,18 @@ public final class BrokerKeys {
             "advertised.kafka.listener",
             ConfigType.optional(ConfigType.endpoint()),
             "",
-            "Address advertised to Kafka clients. Defaults to kafka.listener.");
+            "Address advertised to Kafka clients. Defaults to kafka.listener, with the host of advertised.listener in place of a wildcard.");
     public static final ConfigKey<Optional<Endpoint>> HTTP_LISTENER = key(
             "http.listener",
             ConfigType.optional(ConfigType.endpoint()),
             "",
-            "Address to listen on for HTTP: the web console, /metrics, /healthz and /readyz. If empty, no metrics are"
-                    + " collected. balsa up sets it to the client port plus 200.");
+            "Address to listen on for HTTP: the API, the web console, /metrics, /healthz and /readyz. If empty, no"
+                    + " metrics are collected. balsa up sets it to the client port plus 200.");
     public static final ConfigKey<List<String>> HTTP_ALLOWED_HOSTS = key(
             "http.allowed.hosts",
             ConfigType.list(ConfigType.text(253)),
             "",
-            "Host names, without ports, under which browsers may open the web console. IP addresses, localhost and the"
+            "Host names, without ports, under which the console and the API are served. IP addresses, localhost and the"
                     + " hosts of this node's listeners are always allowed.");
     public static final ConfigKey<Integer> METRICS_MAX_TOPICS = key(
             "metrics.max.topics",
@@ -107,6 +108,12 @@ public final class BrokerKeys {
             ConfigType.text(128),
             "",
             "Rack or availability zone of this broker. The replicas of a partition are spread over as many racks as possible.");
+    public static final String RACK_AWARE_SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+    public static final ConfigKey<String> REPLICA_SELECTOR_CLASS = key(
+            "replica.selector.class",
+            ConfigType.text(255),
+            RACK_AWARE_SELECTOR,
+            "With the default, a leader refers a consumer to a follower whose broker.rack equals its client.rack. With any other value, or an empty one, it refers none. No class is loaded.");
     public static final ConfigKey<Boolean> AUTO_LEADER_REBALANCE_ENABLE = key(
             "auto.leader.rebalance.enable",
             ConfigType.flag(),
@@ -132,15 +139,14 @@ public final class BrokerKeys {
                     + " to true.");
     public static final ConfigKey<Integer> MESSAGE_MAX_BYTES = key(
             "message.max.bytes",
-            ConfigType.bytes(1_024, 8 << 20),
+            ConfigType.bytes(1_024, Integer.MAX_VALUE),
             "1MiB",
             "Largest record batch a producer may send, after compression, unless the topic sets max.message.bytes.");
     public static final ConfigKey<Integer> JOURNAL_FILE_BYTES = key(
             "journal.file.bytes",
             ConfigType.bytes(1 << 20, 1 << 30),
             "32MiB",
-            "Size of each journal file. Files are preallocated with zeros. No batch can exceed half of it, so"
-                    + " use the same on all brokers.");
+            "Size of each journal file. Files are preallocated with zeros. A larger batch gets a file of its own size, which is slower.");
     public static final ConfigKey<Integer> JOURNAL_FILES = key(
             "journal.files",
             ConfigType.number(3, 1_024),
@@ -153,12 +159,13 @@ public final class BrokerKeys {
             "Create all journal files at startup. If false, the journal starts with one file and grows as data is written:"
                     + " durability is the same, but a broker whose disk fills up first may stop instead of becoming"
                     + " read-only. `balsa up` sets false unless it is given another journal option.");
-    public static final ConfigKey<Integer> SEGMENT_BYTES = key(
-            "segment.bytes",
-            ConfigType.bytes(1 << 20, 1 << 30),
-            "128MiB",
-            "Size at which a segment rolls, unless the topic sets segment.bytes. The partition "
-                    + "leader's value applies, so use the same on all brokers.");
+    public static final ConfigKey<Integer> REPLICA_COPY_MIN_LAG_BYTES = key(
+            "replica.copy.min.lag.bytes",
+            ConfigType.bytes(0, 1 << 30),
+            "16MiB",
+            "A replica that lacks about this much committed data copies it straight to its segments, bypassing the"
+                    + " journal. 0 sends everything through the journal.");
+
     public static final ConfigKey<Integer> RETENTION_CHECK_INTERVAL_MS = key(
             "log.retention.check.interval.ms",
             ConfigType.number(50, 3_600_000),
@@ -210,8 +217,12 @@ public final class BrokerKeys {
             "group.consumer.session.timeout.ms",
             ConfigType.number(100, 86_400_000),
             "45000",
-            "Session timeout of consumers that request none, such as Kafka's with group.protocol=consumer. It is kept"
-                    + " within the minimum and maximum above.");
+            GroupOptions.SESSION_TIMEOUT_MS.doc());
+    public static final ConfigKey<Integer> GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS = key(
+            "group.consumer.heartbeat.interval.ms",
+            ConfigType.number(1, 86_400_000),
+            "3000",
+            GroupOptions.HEARTBEAT_INTERVAL_MS.doc());
     public static final ConfigKey<Integer> GROUP_MAX_SIZE = key(
             "group.max.size", ConfigType.number(1, 10_000), "2000", "Maximum number of members in a consumer group.");
     public static final ConfigKey<Integer> OFFSETS_RETENTION_MINUTES = key(
@@ -318,6 +329,19 @@ public final class BrokerKeys {
             ConfigType.flag(),
             "false",
             "Allows any client to inject temporary faults with balsa chaos fault. For testing only.");
+
+    /** The defaults of topic options. */
+    static final List<ConfigKey<?>> TOPIC_DEFAULTS = Stream.concat(
+                    DynamicOptions.TOPIC_DEFAULTS.stream(),
+                    DynamicOptions.ALIASES.stream().map(DynamicOptions.Alias::definition))
+            .<ConfigKey<?>>map(option -> option.name().equals(MESSAGE_MAX_BYTES.name())
+                    ? MESSAGE_MAX_BYTES
+                    : key(
+                            option.name(),
+                            option.type().toConfigType(),
+                            Objects.requireNonNull(option.defaultText()),
+                            option.doc()))
+            .toList();
 
     /** All options, in the order of their declaration. */
     public static final List<ConfigKey<?>> ALL =

@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Reads a configuration in layers: defaults, then the file, then {@code BALSA_*} variables, then overrides. Strict: an
@@ -64,20 +65,22 @@ public final class ConfigReader {
     }
 
     /**
-     * Loads the {@code BALSA_*} variables that match an option. Others are not errors, since they may belong to other
-     * programs.
+     * Loads the {@code BALSA_*} variables that match an option. Others are only warnings, since they may belong to
+     * other programs.
      */
     public ConfigReader environment(Map<String, String> environment) {
         Map<String, String> names = new TreeMap<>();
-        keys.keySet().forEach(key -> names.put(EnvironmentNames.of(key), key));
+        Stream.concat(keys.keySet().stream(), KafkaOption.ALL.keySet().stream())
+                .forEach(key -> names.put(EnvironmentNames.of(key), key));
         for (Map.Entry<String, String> variable : new TreeMap<>(environment).entrySet()) {
             String key = names.get(variable.getKey());
             if (key != null) {
                 set(key, variable.getValue(), ConfigSource.ENVIRONMENT, variable.getKey() + ": ");
             } else if (EnvironmentNames.mayBeOption(variable.getKey())) {
-                Suggestion.closest(variable.getKey(), names.keySet())
-                        .ifPresent(suggestion -> warnings.add(
-                                variable.getKey() + " matches no option; did you mean " + suggestion + "?"));
+                warnings.add(variable.getKey() + " matches no option"
+                        + Suggestion.closest(variable.getKey(), names.keySet())
+                                .map(suggestion -> "; did you mean " + suggestion + "?")
+                                .orElse(" and is ignored; `balsa server check-config` lists the options"));
             }
         }
         return this;
@@ -104,6 +107,18 @@ public final class ConfigReader {
 
     private void set(String name, String text, ConfigSource source, String errorPrefix) {
         ConfigKey<?> key = keys.get(name);
+        KafkaOption unused = KafkaOption.of(name).orElse(null);
+        if (key == null && unused != null) {
+            try {
+                values.setUnused(name, unused.check(text), source);
+                if (!unused.definition().hasEffect()) {
+                    warnings.add(name + ": " + unused.definition().doc());
+                }
+            } catch (IllegalArgumentException e) {
+                problems.add(errorPrefix + name + ": " + e.getMessage());
+            }
+            return;
+        }
         if (key == null) {
             Optional<String> suggestion = Suggestion.closest(name, keys.keySet());
             problems.add(errorPrefix + "unknown option '" + name + "'"

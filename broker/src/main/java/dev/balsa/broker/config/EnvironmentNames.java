@@ -7,8 +7,25 @@ import java.util.regex.Pattern;
 /** Maps option names to environment variables: {@code log.dir} becomes {@code BALSA_LOG_DIR}. */
 final class EnvironmentNames {
     private static final String PREFIX = "BALSA_";
-    /** Not options, although they resemble {@code BALSA_LOG_DIR}. */
-    private static final Set<String> LOGGING = Set.of("BALSA_LOG_FILE", "BALSA_LOG_FORMAT", "BALSA_LOG_LEVEL");
+    /** Read by the launchers, the logging and the command line. */
+    private static final Set<String> NOT_OPTIONS = Set.of(
+            "AUDIT_FILE",
+            "BOOTSTRAP",
+            "CALLED",
+            "FAULT_PAGE",
+            "FAULT_ROOT",
+            "HOME",
+            "HOST",
+            "IMAGE",
+            "JAVA_OPTS",
+            "KAFKA_CLIENT_LOG_LEVEL",
+            "LOG_FILE",
+            "LOG_FORMAT",
+            "LOG_LEVEL",
+            "MEMORY",
+            "PASSWORD",
+            "PROFILE",
+            "STATE");
     /** Variables that Kubernetes sets for each service in the namespace, such as balsa-broker. */
     private static final Pattern SERVICE_LINK = Pattern.compile(".*_(PORT(_.*)?|SERVICE_HOST)");
 
@@ -17,7 +34,7 @@ final class EnvironmentNames {
     /** Tells whether a variable that matches no option may be a misspelled one. */
     static boolean mayBeOption(String variable) {
         return variable.startsWith(PREFIX)
-                && !LOGGING.contains(variable)
+                && !NOT_OPTIONS.contains(variable.substring(PREFIX.length()))
                 && !SERVICE_LINK.matcher(variable).matches();
     }
 

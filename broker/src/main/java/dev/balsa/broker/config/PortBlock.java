@@ -25,7 +25,17 @@ public final class PortBlock implements AutoCloseable {
 
     /** @throws IOException if no block is free */
     public static PortBlock reserve() throws IOException {
-        for (int first = FIRST; first + SIZE <= END; first += SIZE) {
+        return reserve(0);
+    }
+
+    /**
+     * @param preference any number; it selects the block to try first
+     * @throws IOException if no block is free
+     */
+    public static PortBlock reserve(int preference) throws IOException {
+        int blocks = (END - FIRST) / SIZE;
+        for (int i = 0; i < blocks; i++) {
+            int first = FIRST + SIZE * Math.floorMod((long) preference + i, blocks);
             ServerSocket guard;
             try {
                 guard = listen(first + SIZE - 1);

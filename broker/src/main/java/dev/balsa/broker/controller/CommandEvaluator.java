@@ -16,6 +16,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -24,7 +25,6 @@ import dev.balsa.broker.metadata.MetadataRecord.BrokerRegistered;
 import dev.balsa.broker.metadata.MetadataRecord.DirectoriesFenced;
 import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
 import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
-import dev.balsa.broker.metadata.MetadataRecord.TopicConfigured;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.metadata.PartitionImage;
@@ -96,10 +96,19 @@ final class CommandEvaluator {
             case CreateTopic create -> createTopic(image, create);
             case CreateInternalTopic create -> createInternalTopic(image, create);
             case AddPartitions add -> addPartitions(image, add);
-            case AlterTopic alter -> alterTopic(image, alter);
+            case AlterTopic alter ->
+                ConfigControl.decide(
+                        image,
+                        new ControllerCommand.AlterConfigs(
+                                ConfigScope.topic(alter.name()),
+                                ConfigChange.of(alter.set(), alter.reset()),
+                                false,
+                                alter.validateOnly()));
+            case ControllerCommand.AlterConfigs alter -> ConfigControl.decide(image, alter);
             case DeleteTopic delete -> deleteTopic(image, delete.name());
             case AllocateProducerIds allocate -> allocateProducerIds(image, allocate.brokerId());
             case ReassignPartition reassign -> reassignments.reassign(image, reassign);
+            case ControllerCommand.CancelReassignment cancel -> ReassignmentControl.cancel(image, cancel);
             case ReportReplicas report -> ReassignmentControl.complete(image, report);
             case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level(), FeatureRange.SUPPORTED);
             case ControllerCommand.ChangeSecurity change -> SecurityControl.decide(image, change.request());
@@ -143,7 +152,9 @@ final class CommandEvaluator {
         BrokerRegistration known = image.broker(requested.id());
         List<MetadataRecord> growth =
                 settings.growsInternalTopics() ? ReassignmentControl.growInternalTopics(image, requested) : List.of();
-        if (requested.equals(known)) {
+        BrokerRegistration stored = requested.storedAt(
+                new ImageBuilder(image).applyAll(records).image().featureLevel());
+        if (stored.equals(known)) {
             return new CommandDecision(growth, new CommandResult.BrokerRegistered());
         }
         if (known != null && !known.incarnation().equals(requested.incarnation()) && live.isAlive(requested.id())) {
@@ -159,23 +170,36 @@ final class CommandEvaluator {
                     "broker id " + requested.id() + " is in use by a broker at " + known.peerEndpoint()
                             + " with another data directory; use a unique node.id, or stop the other broker");
         }
-        records.add(new BrokerRegistered(requested));
+        records.add(new BrokerRegistered(stored));
         records.addAll(growth);
         return new CommandDecision(records, new CommandResult.BrokerRegistered());
     }
 
     private CommandDecision createTopic(MetadataImage image, CreateTopic requested) throws FailureException {
         TopicName.checkForUsers(requested.name());
-        SortedMap<String, String> configs = TopicOptions.check(requested.configs());
-        int partitions = requested.partitions() == 0 ? settings.defaultPartitions() : requested.partitions();
-        checkPartitionCount(image, partitions, partitions);
+
         if (image.topic(requested.name()) != null) {
             throw failure(
                     ErrorReason.TOPIC_EXISTS,
                     "topic " + requested.name() + " exists already; choose another name or delete it first");
         }
-        CommandDecision decision = newTopic(
-                image, requested.name(), partitions, replicationFactor(image, requested.replicationFactor()), configs);
+        SortedMap<String, String> configs = ConfigControl.ofNewTopic(image, requested.name(), requested.configs());
+        List<List<Integer>> assignments = requested.assignments();
+        int partitions = requested.partitions() == 0 ? settings.defaultPartitions() : requested.partitions();
+        int factor;
+        if (assignments.isEmpty()) {
+            factor = replicationFactor(image, requested.replicationFactor());
+        } else if (requested.partitions() == 0 && requested.replicationFactor() == 0) {
+            ManualPlacement.checkShape(0, assignments.getFirst());
+            partitions = assignments.size();
+            factor = assignments.getFirst().size();
+        } else {
+            throw failure(
+                    ErrorReason.INVALID_REQUEST,
+                    "a replica assignment implies the number of partitions and the replication factor; omit both");
+        }
+        checkPartitionCount(image, partitions, partitions);
+        CommandDecision decision = newTopic(image, requested.name(), partitions, factor, configs, assignments);
         CapacityCheck.require(image, decision.records(), live);
         return requested.validateOnly() ? new CommandDecision(List.of(), decision.result()) : decision;
     }
@@ -190,19 +214,26 @@ final class CommandEvaluator {
         int replicationFactor = requested.replicationFactor() == 0
                 ? automaticReplicationFactor(image, false)
                 : replicationFactor(image, requested.replicationFactor());
-        return newTopic(image, requested.name(), requested.partitions(), replicationFactor, new TreeMap<>());
+        return newTopic(image, requested.name(), requested.partitions(), replicationFactor, new TreeMap<>(), List.of());
     }
 
     private CommandDecision newTopic(
-            MetadataImage image, String name, int partitions, int replicationFactor, SortedMap<String, String> configs)
+            MetadataImage image,
+            String name,
+            int partitions,
+            int replicationFactor,
+            SortedMap<String, String> configs,
+            List<List<Integer>> assignments)
             throws FailureException {
-        PlacementCandidates brokers = PlacementCandidates.select(image, live, unregistered(image), replicationFactor);
+
+        ConfigControl.checkMinInSync(configs, replicationFactor);
+        ConfigControl.checkLengths(configs, partitions);
         TopicCreated created = new TopicCreated(name, topicIds.get(), replicationFactor, configs);
         List<MetadataRecord> records = new ArrayList<>(List.of(created));
-        records.addAll(placePartitions(image, brokers, topicAfter(image, records, name), partitions));
+        records.addAll(placePartitions(image, topicAfter(image, records, name), partitions, assignments));
         TopicImage topic = topicAfter(image, records, name);
         return new CommandDecision(
-                records, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, brokers)));
+                records, new CommandResult.TopicChanged(topic, TopicWarnings.of(image, topic, live)));
     }
 
     private CommandDecision addPartitions(MetadataImage image, AddPartitions requested) throws FailureException {
@@ -215,21 +246,11 @@ final class CommandEvaluator {
                             + requested.partitions() + ": the count can only increase; specify a larger total");
         }
         checkPartitionCount(image, requested.partitions(), requested.partitions() - present);
-        PlacementCandidates brokers =
-                PlacementCandidates.select(image, live, unregistered(image), topic.replicationFactor());
-        List<MetadataRecord> records = placePartitions(image, brokers, topic, requested.partitions());
+        List<MetadataRecord> records = placePartitions(image, topic, requested.partitions(), requested.assignments());
         CapacityCheck.require(image, records, live);
         return new CommandDecision(
-                records, new CommandResult.TopicChanged(topicAfter(image, records, topic.name()), List.of()));
-    }
-
-    private static CommandDecision alterTopic(MetadataImage image, AlterTopic requested) throws FailureException {
-        TopicImage topic = requireUserTopic(image, requested.name());
-        SortedMap<String, String> configs = TopicOptions.alter(topic.configs(), requested.set(), requested.reset());
-        List<MetadataRecord> records =
-                configs.equals(topic.configs()) ? List.of() : List.of(new TopicConfigured(topic.id(), configs));
-        CommandResult result = new CommandResult.TopicChanged(topicAfter(image, records, topic.name()), List.of());
-        return new CommandDecision(requested.validateOnly() ? List.of() : records, result);
+                requested.validateOnly() ? List.of() : records,
+                new CommandResult.TopicChanged(topicAfter(image, records, topic.name()), List.of()));
     }
 
     private CommandDecision deleteTopic(MetadataImage image, String name) throws FailureException {
@@ -266,7 +287,8 @@ final class CommandEvaluator {
         if (total < 1 || total > settings.maxPartitionsPerTopic()) {
             throw failure(
                     ErrorReason.INVALID_PARTITIONS,
-                    "a topic must have 1 to " + settings.maxPartitionsPerTopic() + " partitions, not " + total);
+                    "a topic must have 1 to " + settings.maxPartitionsPerTopic() + " partitions"
+                            + (total > 0 ? ", not " + total : ""));
         }
         int present = image.partitions().size();
         if (present + added > settings.maxPartitions()) {
@@ -291,8 +313,8 @@ final class CommandEvaluator {
         if (requested < 1 || requested > ControllerSettings.MAX_REPLICATION_FACTOR) {
             throw failure(
                     ErrorReason.INVALID_REPLICATION_FACTOR,
-                    "the replication factor must be 1 to " + ControllerSettings.MAX_REPLICATION_FACTOR + ", not "
-                            + requested);
+                    "the replication factor must be 1 to " + ControllerSettings.MAX_REPLICATION_FACTOR
+                            + (requested >= 0 ? ", not " + requested : ""));
         }
     }
 
@@ -313,8 +335,19 @@ final class CommandEvaluator {
                 .toList();
     }
 
-    private static List<MetadataRecord> placePartitions(
-            MetadataImage image, PlacementCandidates brokers, TopicImage topic, int endPartition) {
+    private List<MetadataRecord> placePartitions(
+            MetadataImage image, TopicImage topic, int endPartition, List<List<Integer>> assignments)
+            throws FailureException {
+        if (!assignments.isEmpty()) {
+            int added = endPartition - topic.partitions().size();
+            if (assignments.size() != added) {
+                throw ManualPlacement.invalid(
+                        "the request adds " + added + " partitions; assign replicas to exactly those");
+            }
+            return ManualPlacement.place(image, live, topic, assignments);
+        }
+        PlacementCandidates brokers =
+                PlacementCandidates.select(image, live, unregistered(image), topic.replicationFactor());
         ReplicaPlacement placement = new ReplicaPlacement(image, brokers.live());
         List<MetadataRecord> records = new ArrayList<>();
         long groupId = image.nextGroupId();

@@ -2,6 +2,7 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.raft.RaftGroupId;
@@ -18,10 +19,21 @@ public sealed interface ControllerCommand {
      * @param partitions 0 for the default
      * @param replicationFactor 0 for the default
      * @param validateOnly check everything, change nothing
+     * @param assignments the brokers of each partition, instead of the two numbers; empty to let the controller choose
      */
     record CreateTopic(
-            String name, int partitions, int replicationFactor, Map<String, String> configs, boolean validateOnly)
-            implements ControllerCommand {}
+            String name,
+            int partitions,
+            int replicationFactor,
+            Map<String, String> configs,
+            boolean validateOnly,
+            List<List<Integer>> assignments)
+            implements ControllerCommand {
+        public CreateTopic(
+                String name, int partitions, int replicationFactor, Map<String, String> configs, boolean validateOnly) {
+            this(name, partitions, replicationFactor, configs, validateOnly, List.of());
+        }
+    }
 
     /**
      * Creates an internal topic unless it exists.
@@ -30,8 +42,16 @@ public sealed interface ControllerCommand {
      */
     record CreateInternalTopic(String name, int partitions, int replicationFactor) implements ControllerCommand {}
 
-    /** @param partitions the new total */
-    record AddPartitions(String name, int partitions) implements ControllerCommand {}
+    /**
+     * @param partitions the new total
+     * @param assignments the brokers of each new partition; empty to let the controller choose
+     */
+    record AddPartitions(String name, int partitions, boolean validateOnly, List<List<Integer>> assignments)
+            implements ControllerCommand {
+        public AddPartitions(String name, int partitions) {
+            this(name, partitions, false, List.of());
+        }
+    }
 
     /**
      * @param set options and their new values
@@ -46,6 +66,15 @@ public sealed interface ControllerCommand {
         }
     }
 
+    /**
+     * Changes the options of a topic, a group, a broker or all brokers, atomically.
+     *
+     * @param replaces resets the options that the changes do not name
+     * @param validateOnly check everything, change nothing
+     */
+    record AlterConfigs(ConfigScope scope, List<ConfigChange> changes, boolean replaces, boolean validateOnly)
+            implements ControllerCommand {}
+
     record DeleteTopic(String name) implements ControllerCommand {}
 
     record AllocateProducerIds(int brokerId) implements ControllerCommand {}
@@ -53,13 +82,36 @@ public sealed interface ControllerCommand {
     /**
      * @param brokers the target assignment, in order of leader preference
      * @param validateOnly check everything, change nothing
+     * @param allowsDownBrokers whether the reassignment may wait for a new broker to return
      */
-    record ReassignPartition(String topic, int partition, List<Integer> brokers, boolean validateOnly)
+    record ReassignPartition(
+            String topic,
+            int partition,
+            List<Integer> brokers,
+            boolean validateOnly,
+            Resizing resizing,
+            boolean allowsDownBrokers)
             implements ControllerCommand {
         public ReassignPartition {
             brokers = List.copyOf(brokers);
         }
+
+        public ReassignPartition(String topic, int partition, List<Integer> brokers, boolean validateOnly) {
+            this(topic, partition, brokers, validateOnly, Resizing.TEMPORARY, false);
+        }
     }
+
+    /** What it means if a reassignment changes the number of replicas. */
+    enum Resizing {
+        FORBIDDEN,
+        /** The topic's replication factor follows once all of its partitions have the new number. */
+        PERMANENT,
+        /** The topic's replication factor stays. */
+        TEMPORARY
+    }
+
+    /** Sends a partition back to the brokers that it had before its reassignment. */
+    record CancelReassignment(String topic, int partition) implements ControllerCommand {}
 
     /**
      * Reports that the partition leader has committed a configuration with exactly these voters.

@@ -23,7 +23,7 @@ public record ControllerSettings(
         boolean growsInternalTopics,
         Optional<ScramUser> firstAdministrator) {
     /** The smallest replication factor that survives the loss of a broker. */
-    static final int RECOMMENDED_REPLICATION_FACTOR = 3;
+    public static final int RECOMMENDED_REPLICATION_FACTOR = 3;
 
     /** More copies than this only make writes slower. */
     public static final int MAX_REPLICATION_FACTOR = 7;

@@ -237,6 +237,7 @@ final class MembershipControl {
     private ClusterMembership resize(String name, int factor) throws FailureException {
         TopicImage topic = CommandEvaluator.requireTopic(image, name);
         CommandEvaluator.checkReplicationFactor(factor);
+        ConfigControl.checkMinInSync(topic.configs(), factor);
         long running = MovePlanner.hosts(image).stream()
                 .filter(survey.alive()::contains)
                 .count();
@@ -272,13 +273,22 @@ final class MembershipControl {
 
     /** Sends the selected reassignments back to their origin, unless that includes a broker that must be emptied. */
     private void revert(ClusterMembership changed, Predicate<PartitionImage> selected) {
-        MoveScheduler.moving(image)
-                .map(PartitionAssignment::partition)
-                .filter(selected)
-                .filter(partition -> !partition.target().equals(partition.currentBrokers()))
-                .filter(partition -> partition.currentBrokers().stream().noneMatch(changed::isDecommissioning))
-                .forEach(partition -> records.add(
-                        new MetadataRecord.ReassignmentStarted(partition.group(), partition.currentBrokers())));
+        Set<String> resized = new LinkedHashSet<>();
+        for (PartitionAssignment move : MoveScheduler.moving(image).toList()) {
+            PartitionImage partition = move.partition();
+            List<Integer> origin = partition.currentBrokers();
+            if (selected.test(partition)
+                    && !partition.target().equals(origin)
+                    && origin.stream().noneMatch(changed::isDecommissioning)) {
+                records.add(new MetadataRecord.ReassignmentStarted(partition.group(), origin));
+                if (partition.target().size() != origin.size()) {
+                    resized.add(move.topic());
+                }
+            }
+        }
+        // A manual reassignment has changed the replication factor as it started.
+        MetadataImage after = new ImageBuilder(image).applyAll(records).image();
+        resized.forEach(topic -> records.addAll(ReassignmentControl.followReplicas(after, topic)));
     }
 
     private static ClusterMembership throttled(ClusterMembership changed, OptionalLong throttle)

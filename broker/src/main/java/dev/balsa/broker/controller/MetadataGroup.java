@@ -147,6 +147,8 @@ public final class MetadataGroup implements Controller {
     public List<LimitUsage> limits(long hostedReplicas, BrokerCapacity capacity) {
         MetadataImage image = runtime.state();
         List<LimitUsage> limits = new ArrayList<>(SecurityControl.limits(image.security(), rejections));
+        limits.add(
+                rejections.usage(Limit.GROUP_OPTIONS, image.configuredGroups().size(), ConfigControl.MAX_GROUPS));
         limits.add(rejections.usage(Limit.REPLICAS, hostedReplicas, capacity.maxReplicas()));
         limits.add(rejections.usage(
                 Limit.PARTITIONS,

@@ -2,6 +2,7 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.controller.ControllerCommand.ReassignPartition;
 import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
+import dev.balsa.broker.controller.ControllerCommand.Resizing;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -16,8 +17,8 @@ import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Records target assignments and completed reassignments. The partition leader performs the membership changes, since
@@ -32,21 +33,81 @@ final class ReassignmentControl {
 
     CommandDecision reassign(MetadataImage image, ReassignPartition request) throws FailureException {
         TopicImage topic = CommandEvaluator.requireTopic(image, request.topic());
-        if (request.partition() < 0 || request.partition() >= topic.partitions().size()) {
+        PartitionImage partition = requirePartition(topic, request.partition());
+        checkBrokers(image, partition, request.brokers(), request.allowsDownBrokers());
+        if (request.brokers().size() != partition.brokers().size()) {
+            switch (request.resizing()) {
+                case FORBIDDEN ->
+                    throw failure(
+                            ErrorReason.INVALID_REPLICATION_FACTOR,
+                            "the partition has " + partition.brokers().size()
+                                    + " replicas; list as many, or allow a change of the replication factor");
+                case PERMANENT ->
+                    ConfigControl.checkMinInSync(
+                            topic.configs(), request.brokers().size());
+                case TEMPORARY -> {}
+            }
+        }
+        CommandDecision decision = retarget(image, topic, partition, request.brokers(), request.resizing());
+        return request.validateOnly() ? new CommandDecision(List.of(), decision.result()) : decision;
+    }
+
+    /** The leader may already have changed the voters, so a cancellation is a reassignment to the origin. */
+    static CommandDecision cancel(MetadataImage image, ControllerCommand.CancelReassignment request)
+            throws FailureException {
+        TopicImage topic = CommandEvaluator.requireTopic(image, request.topic());
+        PartitionImage partition = requirePartition(topic, request.partition());
+        if (!partition.changesBrokers()) {
+            throw failure(
+                    ErrorReason.NO_REASSIGNMENT_IN_PROGRESS,
+                    "the partition is on brokers " + partition.brokers() + " and is not moving; reassign it instead");
+        }
+        for (int id : partition.currentBrokers()) {
+            if (image.membership().isDecommissioning(id) && !partition.target().contains(id)) {
+                throw ManualPlacement.invalid("the partition is leaving broker " + id
+                        + ", which is being decommissioned; end that with `balsa broker undrain " + id + "`");
+            }
+        }
+        if (image.fenced().containsAll(partition.replicas())) {
+            throw ManualPlacement.invalid("a recovery has declared all former replicas lost; let the move complete");
+        }
+        return retarget(image, topic, partition, partition.currentBrokers(), Resizing.PERMANENT);
+    }
+
+    private static CommandDecision retarget(
+            MetadataImage image, TopicImage topic, PartitionImage partition, List<Integer> brokers, Resizing resizing) {
+        List<MetadataRecord> records = new ArrayList<>();
+        if (!partition.brokers().equals(brokers)) {
+            records.add(new ReassignmentStarted(partition.group(), brokers));
+        }
+        MetadataImage after = new ImageBuilder(image).applyAll(records).image();
+        if (resizing == Resizing.PERMANENT
+                && brokers.size() != partition.brokers().size()) {
+            records.addAll(followReplicas(after, topic.name()));
+        }
+        PartitionAssignment assignment = Objects.requireNonNull(after.partition(partition.group()));
+        return new CommandDecision(records, new CommandResult.ReassignmentAccepted(assignment.partition()));
+    }
+
+    /** Changes the topic's replication factor if all of its partitions are assigned another number of replicas. */
+    static List<MetadataRecord> followReplicas(MetadataImage image, String name) {
+        TopicImage topic = Objects.requireNonNull(image.topic(name));
+        int replicas = topic.partitions().getFirst().brokers().size();
+        boolean follows = replicas != topic.replicationFactor()
+                && !TopicName.isInternal(name)
+                && !image.membership().resizing().containsKey(topic.id())
+                && topic.partitions().stream().allMatch(one -> one.brokers().size() == replicas);
+        return follows ? List.of(new MetadataRecord.ReplicationFactorChanged(topic.id(), replicas)) : List.of();
+    }
+
+    private static PartitionImage requirePartition(TopicImage topic, int partition) throws FailureException {
+        if (partition < 0 || partition >= topic.partitions().size()) {
             throw failure(
                     ErrorReason.UNKNOWN_PARTITION,
                     "topic " + topic.name() + " has partitions 0 to "
-                            + (topic.partitions().size() - 1) + ", not " + request.partition());
+                            + (topic.partitions().size() - 1) + ", not " + partition);
         }
-        PartitionImage partition = topic.partitions().get(request.partition());
-        checkBrokers(image, partition, request.brokers());
-        ReassignmentStarted record = new ReassignmentStarted(partition.group(), request.brokers());
-        boolean changes = !partition.brokers().equals(request.brokers());
-        MetadataImage after = changes ? new ImageBuilder(image).apply(record).image() : image;
-        PartitionAssignment assignment = after.partition(partition.group());
-        return new CommandDecision(
-                changes && !request.validateOnly() ? List.of(record) : List.of(),
-                new CommandResult.ReassignmentAccepted(assignment == null ? partition : assignment.partition()));
+        return topic.partitions().get(partition);
     }
 
     /** Assigns a registering broker to every partition of an internal topic that has fewer than three replicas. */
@@ -68,16 +129,9 @@ final class ReassignmentControl {
         return records;
     }
 
-    private void checkBrokers(MetadataImage image, PartitionImage partition, List<Integer> brokers)
+    private void checkBrokers(MetadataImage image, PartitionImage partition, List<Integer> brokers, boolean allowsDown)
             throws FailureException {
-        if (brokers.isEmpty()
-                || brokers.size() > ControllerSettings.MAX_REPLICATION_FACTOR
-                || new HashSet<>(brokers).size() < brokers.size()) {
-            throw failure(
-                    ErrorReason.INVALID_REPLICATION_FACTOR,
-                    "a partition needs replicas on 1 to " + ControllerSettings.MAX_REPLICATION_FACTOR
-                            + " different brokers, not on " + brokers);
-        }
+        ManualPlacement.checkShape(partition.partition(), brokers);
         for (int id : brokers) {
             BrokerRegistration broker = image.broker(id);
             if (broker == null || broker.controllerOnly()) {
@@ -92,7 +146,7 @@ final class ReassignmentControl {
                         ErrorReason.INVALID_REQUEST,
                         "broker " + id + " is being decommissioned and takes no replicas; choose another");
             }
-            if (!partition.brokers().contains(id) && !live.isAlive(id)) {
+            if (!partition.brokers().contains(id) && !live.isAlive(id) && !allowsDown) {
                 throw failure(
                         ErrorReason.TOO_FEW_BROKERS,
                         "broker " + id + " is not alive and cannot take a replica; start it first");

@@ -29,13 +29,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 
 /** Turns changes of users, ACLs and quotas into metadata records. */
 final class SecurityControl {
     /** Bounds the size of one metadata log entry. */
     private static final int MAX_CHANGES = 1_000;
 
-    /** Keeps the listings of users and quotas, which have no pages, below 3 MiB. */
+    /** Keeps the listings of users and quotas, which have no pages, to about 3 MiB. */
     private static final int MAX_USERS_OR_QUOTAS = 5_000;
 
     /** Every node holds them in its heap. */
@@ -56,7 +57,7 @@ final class SecurityControl {
             case SecurityRequest.CreateAcls(List<Acl> acls) -> createAcls(security, acls);
             case SecurityRequest.DeleteAcls(List<AclFilter> filters) -> deleteAcls(security, filters);
             case SecurityRequest.AlterUser alter -> alterUser(security, alter);
-            case SecurityRequest.SetQuota set -> setQuota(security, set);
+            case SecurityRequest.AlterQuota alter -> alterQuota(image, alter);
         };
         return new CommandDecision(
                 List.copyOf(changes),
@@ -130,28 +131,40 @@ final class SecurityControl {
         } else {
             before.credentials().forEach(credential -> credentials.put(credential.mechanism(), credential));
         }
-        credentials.keySet().removeAll(request.remove());
+        if (!credentials.keySet().removeAll(request.remove()) && request.set().isEmpty()) {
+            throw Failure.of(
+                            ErrorReason.UNKNOWN_USER,
+                            "user " + TopicName.quoted(request.name())
+                                    + " has no credential of this mechanism; see `balsa user list`")
+                    .toException();
+        }
         request.set().forEach(credential -> credentials.put(credential.mechanism(), credential));
         return List.of(new SecurityChanged(
                 new ScramUser(request.name(), List.copyOf(credentials.values())), credentials.isEmpty()));
     }
 
-    private static List<SecurityChanged> setQuota(SecurityImage security, SecurityRequest.SetQuota request)
+    private static List<SecurityChanged> alterQuota(MetadataImage image, SecurityRequest.AlterQuota request)
             throws FailureException {
-        Quota none = new Quota(request.principal(), 0, 0);
-        Quota before = Objects.requireNonNullElse(security.quota(request.principal()), none);
-        Quota after = new Quota(
-                request.principal(),
-                request.produceBytesPerSecond().orElse(before.produceBytesPerSecond()),
-                request.fetchBytesPerSecond().orElse(before.fetchBytesPerSecond()));
-        after.validate();
+        request.set().validate();
+        SecurityImage security = image.security();
+        Quota none = new Quota(request.set().entity(), Map.of());
+        Quota before = Objects.requireNonNullElse(security.quota(none.entity()), none);
+        Map<String, Double> values = new TreeMap<>(before.values());
+        values.keySet().removeIf(request.remove()::contains);
+        values.putAll(request.set().values());
+        Quota after = new Quota(none.entity(), values);
         if (after.equals(before)) {
             return List.of();
         }
         if (before.equals(none)) {
             checkRoom(Limit.QUOTAS, "quotas", security.quotas().size() + 1, MAX_USERS_OR_QUOTAS);
         }
-        return List.of(new SecurityChanged(after, after.equals(none)));
+        var change = new SecurityChanged(after, after.equals(none));
+        if (request.validateOnly()) {
+            FeatureControl.checkEnabled(image, List.of(change));
+            return List.of();
+        }
+        return List.of(change);
     }
 
     private static void checkCount(String kind, int count) throws FailureException {

@@ -2,10 +2,10 @@ package dev.balsa.broker.controller;
 
 import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclFilter;
+import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Set;
 
 /** A change of users, ACLs or quotas. Its arguments are not yet validated. */
@@ -19,7 +19,6 @@ public sealed interface SecurityRequest {
     /** Removes and then sets credentials. A user exists as long as it has any. */
     record AlterUser(String name, List<ScramCredential> set, Set<ScramMechanism> remove) implements SecurityRequest {}
 
-    /** An empty rate stays as it is, and 0 removes it. */
-    record SetQuota(String principal, OptionalLong produceBytesPerSecond, OptionalLong fetchBytesPerSecond)
-            implements SecurityRequest {}
+    /** Removes keys from the quota of an entity, and then sets values. A quota exists as long as it has any. */
+    record AlterQuota(Quota set, Set<String> remove, boolean validateOnly) implements SecurityRequest {}
 }

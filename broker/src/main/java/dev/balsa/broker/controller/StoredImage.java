@@ -52,6 +52,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     private static final byte PARTITIONS = 5;
     private static final byte CLUSTER = 6;
     private static final byte SECURITY = 7;
+    private static final byte CONFIGS = 8;
     private static final int NEXT_GROUP_ID = 1;
     private static final int NEXT_PRODUCER_ID = 2;
     private static final int RECOVERED_PRODUCER_ID = 3;
@@ -117,6 +118,15 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 one -> StateKeys.row(
                         GROUP, PARTITIONS, one.topicId(), one.partition().partition()),
                 one -> new PartitionCreated(one.topicId(), one.partition()),
+                rows);
+        diffTable(
+                before.dynamicConfigs(),
+                after.dynamicConfigs(),
+                configs -> StateKeys.row(
+                        GROUP,
+                        CONFIGS,
+                        configs.scope().type() + ":" + configs.scope().name()),
+                configs -> configs,
                 rows);
         diffTable(
                 before.security().entries(),
@@ -208,6 +218,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
         MetadataImage cluster = new ImageBuilder(MetadataImage.EMPTY)
                 .applyAll(records(rows, CLUSTER))
                 .applyAll(records(rows, SECURITY))
+                .applyAll(records(rows, CONFIGS))
                 .image();
         return new MetadataImage(
                 version,
@@ -221,7 +232,8 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 cluster.featureLevel(),
                 cluster.fenced(),
                 cluster.membership(),
-                cluster.security());
+                cluster.security(),
+                cluster.dynamicConfigs());
     }
 
     private static List<MetadataRecord> records(StateRows rows, byte table) throws IOException {

@@ -1,10 +1,10 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -13,7 +13,7 @@ import java.util.Optional;
 final class TopicWarnings {
     private TopicWarnings() {}
 
-    static List<String> of(MetadataImage before, TopicImage topic, PlacementCandidates brokers) {
+    static List<String> of(MetadataImage before, TopicImage topic, LiveBrokers live) {
         List<String> warnings = new ArrayList<>();
         int replicas = topic.replicationFactor();
         if (replicas == 1
@@ -28,6 +28,12 @@ final class TopicWarnings {
             warnings.add("replication factor " + replicas + " survives the loss of " + (replicas - 1) / 2
                     + " replicas, as " + (replicas - 1) + " does");
         }
+        for (TopicOption option :
+                List.of(TopicOption.REMOTE_STORAGE_ENABLE, TopicOption.UNCLEAN_LEADER_ELECTION_ENABLE)) {
+            if (Boolean.parseBoolean(topic.configs().get(option.key()))) {
+                warnings.add(option.key() + ": " + option.definition().doc());
+            }
+        }
         Racks racks = new Racks(before);
         for (PartitionImage partition : topic.partitions()) {
             List<Integer> placed = partition.brokers();
@@ -41,9 +47,13 @@ final class TopicWarnings {
                 break;
             }
         }
-        for (ReplicaId down : brokers.down()) {
-            warnings.add("broker " + down.brokerId() + " is down: the topic is under-replicated until it returns");
-        }
+        topic.partitions().stream()
+                .flatMap(partition -> partition.replicas().stream())
+                .distinct()
+                .filter(replica ->
+                        !live.isAlive(replica.brokerId()) || before.fenced().contains(replica))
+                .forEach(down -> warnings.add(
+                        "broker " + down.brokerId() + " is down: the topic is under-replicated until it returns"));
         return warnings;
     }
 }

@@ -1,13 +1,19 @@
 package dev.balsa.broker.coordinator;
 
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.Role;
+import dev.balsa.raft.core.TransferFailure;
 import dev.balsa.raft.runtime.RaftGroup;
+import dev.balsa.raft.runtime.TransferCallback;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 
 /** This broker's replica of one partition of an internal topic. Thread-safe. */
 public abstract class Coordinator {
@@ -28,7 +34,7 @@ public abstract class Coordinator {
     @FunctionalInterface
     public interface LeaderListener {
         /** @param leaderId -1 when none is known */
-        void onLeaderChange(RaftGroupId group, int term, int leaderId);
+        void onLeaderChange(RaftGroupId group, int term, int leaderId, CampaignReason reason);
     }
 
     protected final RaftGroup group;
@@ -76,12 +82,49 @@ public abstract class Coordinator {
         return listener().isServing();
     }
 
+    /** Transfers the leadership to the voter on a broker. Fails with {@code NO_LEADER} if it did not take over. */
+    public final CompletableFuture<Integer> transferLeadership(int toBroker) {
+        CompletableFuture<Integer> term = new CompletableFuture<>();
+        group.execute(() -> {
+            ReplicaId target = group.status().configuration().voters().stream()
+                    .filter(voter -> voter.brokerId() == toBroker)
+                    .findFirst()
+                    .orElse(null);
+            if (target == null) {
+                term.completeExceptionally(Failure.of(
+                                ErrorReason.UNKNOWN_BROKER,
+                                "broker " + toBroker + " has no replica of this coordinator")
+                        .toException());
+                return;
+            }
+            group.transfer(target, CampaignReason.OPERATOR, new TransferCallback() {
+                @Override
+                public void onTransferred(int newTerm) {
+                    term.complete(newTerm);
+                }
+
+                @Override
+                public void onFailed(TransferFailure reason) {
+                    term.completeExceptionally(
+                            Failure.of(ErrorReason.NO_LEADER, "the transfer failed with " + reason + "; try again")
+                                    .toException());
+                }
+            });
+        });
+        return term;
+    }
+
     /** Receives the events of the Raft group. */
     public abstract StateMachineRuntime<?, ?, ?> listener();
 
     /** Event loop only. */
     protected void publish(View next) {
         view = next;
-        leadership.onLeaderChange(id(), next.term(), next.leaderId());
+        RaftStatus status = group.status();
+        leadership.onLeaderChange(
+                id(),
+                next.term(),
+                next.leaderId(),
+                status.term() == next.term() ? status.campaignReason() : CampaignReason.UNKNOWN);
     }
 }

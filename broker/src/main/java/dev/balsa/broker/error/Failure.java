@@ -1,8 +1,10 @@
 package dev.balsa.broker.error;
 
 import dev.balsa.common.error.ErrorReason;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param leader a redirect hint, or null
  * @param retryAfterMs the suggested backoff, or 0
  * @param metadata machine-readable details, such as the valid offset range
+ * @param recordErrors the records for which a batch was rejected (KIP-467); not sent to other brokers
  */
 public record Failure(
         ErrorReason reason,
@@ -22,7 +25,11 @@ public record Failure(
         boolean definitelyNotWritten,
         @Nullable LeaderAddress leader,
         long retryAfterMs,
-        Map<String, String> metadata) {
+        Map<String, String> metadata,
+        List<RecordErrors> recordErrors) {
+    /** @param indexes positions in the batch; not to be modified */
+    public record RecordErrors(String message, BitSet indexes) {}
+
     public Failure {
         if (definitelyNotWritten && !reason.isDefinite()) {
             throw new IllegalArgumentException(reason + " cannot promise that nothing was written");
@@ -30,27 +37,41 @@ public record Failure(
         metadata = Collections.unmodifiableMap(new LinkedHashMap<>(metadata));
     }
 
+    public Failure(
+            ErrorReason reason,
+            String message,
+            boolean definitelyNotWritten,
+            @Nullable LeaderAddress leader,
+            long retryAfterMs,
+            Map<String, String> metadata) {
+        this(reason, message, definitelyNotWritten, leader, retryAfterMs, metadata, List.of());
+    }
+
     public static Failure of(ErrorReason reason, String message) {
         return new Failure(reason, message, reason.isDefinite(), null, 0, Map.of());
     }
 
     public Failure withLeader(LeaderAddress address) {
-        return new Failure(reason, message, definitelyNotWritten, address, retryAfterMs, metadata);
+        return new Failure(reason, message, definitelyNotWritten, address, retryAfterMs, metadata, recordErrors);
     }
 
     public Failure withRetryAfterMs(long delayMs) {
-        return new Failure(reason, message, definitelyNotWritten, leader, delayMs, metadata);
+        return new Failure(reason, message, definitelyNotWritten, leader, delayMs, metadata, recordErrors);
     }
 
     public Failure with(String key, String value) {
         Map<String, String> more = new LinkedHashMap<>(metadata);
         more.put(key, value);
-        return new Failure(reason, message, definitelyNotWritten, leader, retryAfterMs, more);
+        return new Failure(reason, message, definitelyNotWritten, leader, retryAfterMs, more, recordErrors);
+    }
+
+    public Failure withRecordErrors(List<RecordErrors> errors) {
+        return new Failure(reason, message, definitelyNotWritten, leader, retryAfterMs, metadata, errors);
     }
 
     /** Returns a copy without the guarantee that nothing was written, by this attempt or an earlier one. */
     public Failure withOutcomeUnknown() {
-        return new Failure(reason, message, false, leader, retryAfterMs, metadata);
+        return new Failure(reason, message, false, leader, retryAfterMs, metadata, recordErrors);
     }
 
     public FailureException toException() {

@@ -27,20 +27,20 @@ public final class PauseInterceptor implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(PauseInterceptor.class);
 
     private final ActiveFaults faults;
-    private final String exempt;
+    private final Set<String> exempt;
     private final Set<BufferingListener<?>> paused = ConcurrentHashMap.newKeySet();
 
-    /** @param exempt the service that must stay available to end the pause */
-    public PauseInterceptor(ActiveFaults faults, String exempt) {
+    /** @param exempt the services that must stay available to end the pause */
+    public PauseInterceptor(ActiveFaults faults, String... exempt) {
         this.faults = faults;
-        this.exempt = exempt;
+        this.exempt = Set.of(exempt);
         faults.addHealListener(() -> paused.forEach(BufferingListener::drain));
     }
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-        if (exempt.equals(call.getMethodDescriptor().getServiceName())) {
+        if (exempt.contains(call.getMethodDescriptor().getServiceName())) {
             return next.startCall(call, headers);
         }
         BufferingListener<Q> listener = new BufferingListener<>(call);

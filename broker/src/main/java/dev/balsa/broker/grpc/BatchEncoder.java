@@ -1,9 +1,10 @@
 package dev.balsa.broker.grpc;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.broker.api.produce.SplitWrite;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.partition.produce.ProducePolicy;
+import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.common.record.BatchRecord;
@@ -30,7 +31,7 @@ final class BatchEncoder {
     }
 
     /** @throws FailureException if the payload is missing, invalid or too large */
-    ByteBuffer batch(PartitionWrite write, boolean isTransactional, int maxBatchBytes) throws FailureException {
+    ByteBuffer batch(PartitionWrite write, boolean isTransactional, BatchLimit limit) throws FailureException {
         return switch (write.getPayloadCase()) {
             case ENCODED_BATCH -> {
                 if (write.hasProducer()) {
@@ -40,7 +41,7 @@ final class BatchEncoder {
                 }
                 yield ByteStrings.view(write.getEncodedBatch());
             }
-            case RECORDS -> encode(write.getRecords(), stamp(write, isTransactional), maxBatchBytes);
+            case RECORDS -> encode(write.getRecords(), stamp(write, isTransactional), limit);
             case PAYLOAD_NOT_SET ->
                 throw invalid(ErrorReason.INVALID_REQUEST, "a write carries neither records nor an encoded batch");
         };
@@ -66,19 +67,19 @@ final class BatchEncoder {
         return new ProducerStamp(producer.getProducerId(), (short) epoch, producer.getBaseSequence(), isTransactional);
     }
 
-    private ByteBuffer encode(RecordList list, ProducerStamp stamp, int maxBatchBytes) throws FailureException {
+    private ByteBuffer encode(RecordList list, ProducerStamp stamp, BatchLimit limit) throws FailureException {
         if (list.getRecordsCount() == 0) {
             throw invalid(ErrorReason.INVALID_REQUEST, "a write carries an empty list of records");
         }
         long nowMs = clock.millis();
         RecordBatchBuilder builder = new RecordBatchBuilder(INITIAL_BYTES);
         for (Record each : list.getRecordsList()) {
-            append(builder, each, nowMs, maxBatchBytes);
+            append(builder, each, nowMs, limit);
         }
         return builder.build(stamp);
     }
 
-    private static void append(RecordBatchBuilder builder, Record each, long nowMs, int maxBatchBytes)
+    private static void append(RecordBatchBuilder builder, Record each, long nowMs, BatchLimit limit)
             throws FailureException {
         if (each.getTimestampMs() < 0) {
             throw invalid(ErrorReason.INVALID_RECORD, "a record has the negative timestamp " + each.getTimestampMs());
@@ -90,15 +91,13 @@ final class BatchEncoder {
                             + each.getValue().size() + " bytes");
         }
         long timestampMs = each.getTimestampMs() == 0 ? nowMs : each.getTimestampMs();
-        // A non-empty key counts even if the client did not set has_key.
-        boolean hasKey = each.getHasKey() || !each.getKey().isEmpty();
-        @Nullable ByteBuffer key = hasKey ? each.getKey().asReadOnlyByteBuffer() : null;
+        @Nullable ByteBuffer key = SplitWrite.hasKey(each) ? each.getKey().asReadOnlyByteBuffer() : null;
         @Nullable
         ByteBuffer value = each.getNullValue() ? null : each.getValue().asReadOnlyByteBuffer();
         List<BatchRecord.Header> headers = headers(each);
         long sizeBytes = builder.sizeBytesWith(timestampMs, key, value, headers);
-        if (sizeBytes > maxBatchBytes) {
-            throw ProducePolicy.tooLarge(sizeBytes, maxBatchBytes).toException();
+        if (sizeBytes > limit.maxBytes()) {
+            throw limit.exceededBy(sizeBytes).toException();
         }
         builder.append(timestampMs, key, value, headers);
     }

@@ -11,6 +11,8 @@ import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.broker.security.ListenerTransport;
+import dev.balsa.broker.security.WrongPortLog;
+import dev.balsa.common.record.RecordBatch;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import io.grpc.Metadata;
@@ -32,8 +34,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Configures the Netty server for clients, with a limit on every resource that a client can use. */
 public final class ClientListeners {
-    /** The maximum batch size (8 MiB) plus the request envelope. */
-    private static final int MAX_INBOUND_BYTES = (8 << 20) + (64 << 10);
+    /** The maximum batch size plus the request envelope. */
+    private static final int MAX_INBOUND_BYTES = RecordBatch.MAX_BYTES + (64 << 10);
 
     private static final int MAX_METADATA_BYTES = 8 << 10;
     private static final int FLOW_CONTROL_WINDOW_BYTES = 2 << 20;
@@ -79,7 +81,12 @@ public final class ClientListeners {
             listener.pipeline().addLast(limiter);
             return listener;
         };
-        return ListenerTransport.builder(address, tls, limited, MAX_FRAMES_PER_READ)
+        return ListenerTransport.builder(
+                        address,
+                        tls,
+                        limited,
+                        () -> security.wrongPorts().handler(WrongPortLog.Listener.GRPC, tls != null),
+                        MAX_FRAMES_PER_READ)
                 .bossEventLoopGroup(loops.group())
                 .workerEventLoopGroup(loops.group())
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BYTES)

@@ -3,12 +3,19 @@ package dev.balsa.broker.grpc;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.admin.ClusterApi;
+import dev.balsa.broker.api.admin.ConfigApi;
+import dev.balsa.broker.api.admin.HistoryApi;
 import dev.balsa.broker.api.admin.MembershipApi;
+import dev.balsa.broker.api.admin.QuorumApi;
 import dev.balsa.broker.api.admin.SecurityApi;
+import dev.balsa.broker.api.search.SearchApi;
+import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.broker.peer.ForwardingChannels;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
+import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.MembershipServiceGrpc;
+import dev.balsa.proto.v1.SearchServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import io.grpc.ServerServiceDefinition;
 import java.time.InstantSource;
@@ -34,17 +41,49 @@ public final class ClientServices {
         OffsetService offsets = new OffsetService(identity, api.offsets(), groupForwarder);
         return List.of(
                 produce.bindService(),
-                new FetchService(identity, api.fetch(), channels.fetches(), responses).bindService(),
+                new FetchService(identity, api.fetch(), api.replicaSelector(), channels.fetches(), responses)
+                        .bindService(),
+                search(identity, api.search(), channels.fetches()),
                 new GroupService(identity, api.groups(), api.offsets(), groupForwarder).bindService(),
                 offsets.bindService(),
-                new TransactionService(identity, api.transactions(), produce, offsets, groupForwarder, forwarder)
+                new TransactionService(
+                                identity,
+                                api.transactions(),
+                                api.producers(),
+                                produce,
+                                offsets,
+                                groupForwarder,
+                                forwarder)
                         .bindService(),
                 new MetadataService(identity, api.metadata(), messages).bindService(),
                 new TopicService(identity, api.admin(), messages, forwarder).bindService(),
-                new PartitionService(identity, api.admin(), messages, forwarder).bindService(),
+                new PartitionService(identity, api.admin(), api.elections(), messages, forwarder).bindService(),
+                configs(identity, api.configs(), forwarder),
                 membership(identity, api.membership(), forwarder),
                 security(identity, api.security(), forwarder),
-                cluster(identity, api.cluster()));
+                new FaultService(identity, api.faults(), api.groupFaults(), forwarder).bindService(),
+                cluster(identity, api.cluster(), api.history(), api.quorum(), forwarder));
+    }
+
+    private static ServerServiceDefinition search(BrokerIdentity identity, SearchApi api, BrokerChannels channels) {
+        var method = SearchServiceGrpc.getSearchRecordsMethod();
+        return new ServiceBuilder(SearchServiceGrpc.getServiceDescriptor(), identity)
+                .add(
+                        method,
+                        (call, request) -> api.search(
+                                call,
+                                request,
+                                (leaderId, part, timeoutNanos) ->
+                                        channels.onBehalfOf(call).call(leaderId, method, part, timeoutNanos)))
+                .build();
+    }
+
+    private static ServerServiceDefinition configs(BrokerIdentity identity, ConfigApi api, Forwarder forwarder) {
+        return new ServiceBuilder(ConfigServiceGrpc.getServiceDescriptor(), identity)
+                .addImmediate(ConfigServiceGrpc.getDescribeConfigsMethod(), api::describe)
+                .add(ConfigServiceGrpc.getAlterConfigsMethod(), forwarder, api::alter)
+                .addImmediate(ConfigServiceGrpc.getListConfigResourcesMethod(), api::list)
+                .build();
     }
 
     private static ServerServiceDefinition membership(BrokerIdentity identity, MembershipApi api, Forwarder forwarder) {
@@ -67,21 +106,34 @@ public final class ClientServices {
                 .addImmediate(SecurityServiceGrpc.getGetPrincipalMethod(), (call, _) -> api.describePrincipal(call))
                 .add(SecurityServiceGrpc.getSetUserMethod(), forwarder, api::setUser)
                 .add(SecurityServiceGrpc.getDeleteUserMethod(), forwarder, api::deleteUser)
+                .add(SecurityServiceGrpc.getAlterUserCredentialMethod(), forwarder, api::alterUserCredential)
                 .add(SecurityServiceGrpc.getListUsersMethod(), forwarder, (call, _) -> api.listUsers(call))
                 .add(SecurityServiceGrpc.getCreateAclsMethod(), forwarder, api::createAcls)
                 .add(SecurityServiceGrpc.getDeleteAclsMethod(), forwarder, api::deleteAcls)
                 .add(SecurityServiceGrpc.getListAclsMethod(), forwarder, api::listAcls)
                 .add(SecurityServiceGrpc.getSetQuotaMethod(), forwarder, api::setQuota)
                 .add(SecurityServiceGrpc.getListQuotasMethod(), forwarder, (call, _) -> api.listQuotas(call))
+                .add(SecurityServiceGrpc.getAlterClientQuotaMethod(), forwarder, api::alterClientQuota)
+                .add(
+                        SecurityServiceGrpc.getListClientQuotasMethod(),
+                        forwarder,
+                        (call, _) -> api.listClientQuotas(call))
                 .build();
     }
 
-    private static ServerServiceDefinition cluster(BrokerIdentity identity, ClusterApi api) {
+    private static ServerServiceDefinition cluster(
+            BrokerIdentity identity, ClusterApi api, HistoryApi history, QuorumApi quorum, Forwarder forwarder) {
         return new ServiceBuilder(ClusterServiceGrpc.getServiceDescriptor(), identity)
-                .add(ClusterServiceGrpc.getGetClusterMethod(), (call, _) -> api.describe(call))
+                .add(ClusterServiceGrpc.getGetClusterMethod(), api::describe)
+                .add(ClusterServiceGrpc.getGetActivityMethod(), history::activity)
+                .add(ClusterServiceGrpc.getListElectionsMethod(), history::elections)
                 .add(ClusterServiceGrpc.getDescribeReplicationMethod(), api::describeReplication)
-                .add(ClusterServiceGrpc.getListReplicasMethod(), api::listReplicas)
-                .addImmediate(ClusterServiceGrpc.getListDataDirectoriesMethod(), (call, _) -> api.listDirectories(call))
+                .addPerBroker(ClusterServiceGrpc.getListReplicasMethod(), forwarder, api::listReplicas)
+                .add(ClusterServiceGrpc.getDescribeQuorumMethod(), forwarder, (call, _) -> quorum.describe(call))
+                .addPerBroker(
+                        ClusterServiceGrpc.getListDataDirectoriesMethod(),
+                        forwarder,
+                        (call, _) -> api.listDirectories(call))
                 .build();
     }
 }

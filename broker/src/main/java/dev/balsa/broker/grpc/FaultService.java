@@ -1,26 +1,36 @@
 package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.FaultApi;
+import dev.balsa.broker.api.group.GroupFaultApi;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.proto.fault.v1alpha1.ActiveFault;
+import dev.balsa.proto.fault.v1alpha1.ExpireMemberResponse;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
+import dev.balsa.proto.fault.v1alpha1.ForceRebalanceResponse;
 import dev.balsa.proto.fault.v1alpha1.HealFaultsRequest;
 import dev.balsa.proto.fault.v1alpha1.HealFaultsResponse;
 import dev.balsa.proto.fault.v1alpha1.InjectFaultRequest;
 import dev.balsa.proto.fault.v1alpha1.InjectFaultResponse;
 import dev.balsa.proto.fault.v1alpha1.ListFaultsResponse;
+import dev.balsa.proto.fault.v1alpha1.MoveCoordinatorResponse;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import java.util.Set;
 
-/** Adapts {@link FaultApi} to gRPC. */
-public final class FaultService implements BindableService {
+/** Adapts {@link FaultApi} and {@link GroupFaultApi} to gRPC. */
+final class FaultService implements BindableService {
     private final BrokerIdentity identity;
     private final FaultApi api;
+    private final GroupFaultApi groups;
+    private final Forwarder forwarder;
 
-    public FaultService(BrokerIdentity identity, FaultApi api) {
+    FaultService(BrokerIdentity identity, FaultApi api, GroupFaultApi groups, Forwarder forwarder) {
+        this.forwarder = forwarder;
+        this.groups = groups;
         this.identity = identity;
         this.api = api;
     }
@@ -28,9 +38,30 @@ public final class FaultService implements BindableService {
     @Override
     public ServerServiceDefinition bindService() {
         return new ServiceBuilder(FaultServiceGrpc.getServiceDescriptor(), identity)
-                .addImmediate(FaultServiceGrpc.getInjectFaultMethod(), this::injectFault)
-                .addImmediate(FaultServiceGrpc.getListFaultsMethod(), (call, _) -> listFaults(call))
-                .addImmediate(FaultServiceGrpc.getHealFaultsMethod(), this::healFaults)
+                .addPerBroker(
+                        FaultServiceGrpc.getInjectFaultMethod(),
+                        forwarder,
+                        (call, request) -> Futures.of(() -> injectFault(call, request)))
+                .addPerBroker(
+                        FaultServiceGrpc.getListFaultsMethod(),
+                        forwarder,
+                        (call, _) -> Futures.of(() -> listFaults(call)))
+                .addPerBroker(
+                        FaultServiceGrpc.getHealFaultsMethod(),
+                        forwarder,
+                        (call, request) -> Futures.of(() -> healFaults(call, request)))
+                .add(
+                        FaultServiceGrpc.getForceRebalanceMethod(),
+                        (call, request) -> groups.rebalance(call, request.getGroup())
+                                .thenApply(_ -> ForceRebalanceResponse.getDefaultInstance()))
+                .add(
+                        FaultServiceGrpc.getExpireMemberMethod(),
+                        (call, request) -> groups.expireMember(call, request.getGroup(), request.getMemberId())
+                                .thenApply(_ -> ExpireMemberResponse.getDefaultInstance()))
+                .add(
+                        FaultServiceGrpc.getMoveCoordinatorMethod(),
+                        (call, request) -> groups.moveCoordinator(call, request.getGroup(), request.getToBroker())
+                                .thenApply(_ -> MoveCoordinatorResponse.getDefaultInstance()))
                 .build();
     }
 

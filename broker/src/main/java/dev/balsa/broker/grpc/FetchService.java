@@ -1,22 +1,26 @@
 package dev.balsa.broker.grpc;
 
-import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.fetch.FetchApi;
 import dev.balsa.broker.api.fetch.FetchedRecords;
+import dev.balsa.broker.api.fetch.ReplicaSelector;
 import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.partition.fetch.Isolation;
+import dev.balsa.broker.partition.fetch.ReadPreference;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.FetchClient;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.FetchConsistency;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchResponse;
 import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.FetchSession;
 import dev.balsa.proto.v1.FetchedData;
 import dev.balsa.proto.v1.FetchedPartition;
 import dev.balsa.proto.v1.IsolationLevel;
@@ -32,6 +36,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -41,16 +46,26 @@ import java.util.function.Consumer;
  */
 final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     private static final int MAX_SUBSCRIBE_BYTES = 1 << 20;
+    private static final int MAX_INLINE_BYTES = 32 << 10;
+    private static final int MAX_INLINE_PARTITIONS = 16;
 
     private final BrokerIdentity identity;
     private final FetchApi api;
+    private final ReplicaSelector selector;
     private final BrokerChannels channels;
 
     private final FairExecutor responses;
+    private final BatchCopies.Pool arrays = new BatchCopies.Pool();
     /** @param executor encodes and sends fetch responses, off the event loops; must not reject tasks */
-    FetchService(BrokerIdentity identity, FetchApi api, BrokerChannels channels, Executor executor) {
+    FetchService(
+            BrokerIdentity identity,
+            FetchApi api,
+            ReplicaSelector selector,
+            BrokerChannels channels,
+            Executor executor) {
         this.identity = identity;
         this.api = api;
+        this.selector = selector;
         this.channels = channels;
 
         this.responses = new FairExecutor(executor);
@@ -63,24 +78,33 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             identity.checkCluster(request.getClusterId());
             boolean encoded = isEncoded(request.getFormat());
             FetchApi.Request fetch = request(request);
-            Consumer<List<Result<FetchedRecords>>> send = results -> {
+            Consumer<FetchApi.Response> send = results -> {
                 if (!call.isCancelled()) {
-                    FetchResponse response = response(call, request, fetch, results, encoded);
-                    call.setStalled(true);
-                    observer.onNext(response);
+                    try (BatchCopies copies = new BatchCopies(arrays)) {
+                        FetchResponse response = response(call, fetch, results, encoded, copies);
+                        call.setStalled(true);
+                        observer.onNext(response);
+                    }
                     observer.onCompleted();
                 }
-                results.forEach(result -> result.match(FetchedRecords::release, _ -> {}));
+                results.release();
             };
-            var fetched = api.fetch(call, fetch, request.getNoForward() ? null : remote(call)::fetch);
+            var fetched = api.fetch(call, fetch, session(request), request.getNoForward() ? null : remote(call)::fetch);
             Executor executor = responses.forConnectionOf(call.memory());
-            var _ = fetched.thenAcceptAsync(send, executor).exceptionally(error -> {
-                call.fail(error);
-                return null;
-            });
+            var _ = fetched.thenCompose(results -> CompletableFuture.runAsync(
+                            () -> send.accept(results), encoded && isSmall(results) ? Runnable::run : executor))
+                    .exceptionally(error -> {
+                        call.fail(error);
+                        return null;
+                    });
         } catch (FailureException | RuntimeException e) {
             call.fail(e);
         }
+    }
+
+    /** Whether encoding the response costs an event loop less than handing it to another thread. */
+    private static boolean isSmall(FetchApi.Response response) {
+        return response.results().size() <= MAX_INLINE_PARTITIONS && response.sizeBytes() <= MAX_INLINE_BYTES;
     }
 
     @Override
@@ -97,10 +121,10 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     request.getUntilEnd(),
                     isolation(request.getIsolationLevel()));
             FetchApi.Subscriber subscriber = (records, fromOffset) -> {
-                try {
+                try (BatchCopies copies = new BatchCopies(arrays)) {
                     boolean isKeepAlive = records.batches().isEmpty();
                     FetchedData data = encoded || isKeepAlive
-                            ? encoded(records)
+                            ? encoded(records, copies)
                             : decoded(
                                     records,
                                     fromOffset,
@@ -150,8 +174,10 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
 
     private static void setFound(ListedOffset.Builder message, FetchApi.FoundOffset found) {
         message.setOffset(found.offset());
-        found.match()
-                .ifPresent(match -> message.setTimestampMs(match.timestampMs()).setLeaderEpoch(match.leaderEpoch()));
+        found.match().ifPresent(match -> message.setTimestampMs(match.timestampMs()));
+        if (found.leaderEpoch() >= 0) {
+            message.setLeaderEpoch(found.leaderEpoch());
+        }
     }
 
     private static FetchApi.OffsetQuery query(ListOffsetsPartition query, Isolation isolation) throws FailureException {
@@ -159,6 +185,7 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             case EARLIEST -> FetchApi.OffsetKind.EARLIEST;
             case LATEST -> FetchApi.OffsetKind.LATEST;
             case TIMESTAMP_MS -> FetchApi.OffsetKind.TIMESTAMP;
+            case MAX_TIMESTAMP -> FetchApi.OffsetKind.MAX_TIMESTAMP;
             case QUERY_NOT_SET -> FetchApi.OffsetKind.UNSPECIFIED;
         };
         return new FetchApi.OffsetQuery(
@@ -169,12 +196,14 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 isolation);
     }
 
-    private static FetchApi.Request request(FetchRequest request) throws FailureException {
+    private FetchApi.Request request(FetchRequest request) throws FailureException {
         boolean linearizable = switch (request.getConsistency()) {
-            case FETCH_CONSISTENCY_UNSPECIFIED, FETCH_CONSISTENCY_LEADER -> false;
+            case FETCH_CONSISTENCY_UNSPECIFIED, FETCH_CONSISTENCY_LEADER, FETCH_CONSISTENCY_FOLLOWER -> false;
             case FETCH_CONSISTENCY_LINEARIZABLE -> true;
             case UNRECOGNIZED ->
-                throw Failure.of(ErrorReason.INVALID_REQUEST, "unknown consistency level; use LEADER or LINEARIZABLE")
+                throw Failure.of(
+                                ErrorReason.INVALID_REQUEST,
+                                "unknown consistency level; use LEADER, LINEARIZABLE or FOLLOWER")
                         .toException();
         };
         List<FetchApi.Partition> partitions = new ArrayList<>(request.getPartitionsCount());
@@ -192,7 +221,24 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 request.getMinBytes(),
                 request.getMaxBytes(),
                 linearizable,
-                isolation(request.getIsolationLevel()));
+                isolation(request.getIsolationLevel()),
+                request.getConsistency() == FetchConsistency.FETCH_CONSISTENCY_FOLLOWER
+                        ? selector.forRack(
+                                request.getNoForward() ? request.getRack() : "", BrokerRegistration::endpoint)
+                        : ReadPreference.LEADER);
+    }
+
+    private static FetchApi.Session session(FetchRequest request) {
+        FetchSession session = request.getSession();
+        return request.hasSession()
+                ? new FetchApi.Session(
+                        session.getId(),
+                        session.getEpoch(),
+                        session.getForgottenList().stream()
+                                .map(CommonMessages::partition)
+                                .toList(),
+                        0)
+                : FetchApi.Session.NONE;
     }
 
     private static Isolation isolation(IsolationLevel level) throws FailureException {
@@ -218,21 +264,18 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     }
 
     private static FetchResponse response(
-            GrpcCall call,
-            FetchRequest request,
-            FetchApi.Request fetch,
-            List<Result<FetchedRecords>> results,
-            boolean encoded) {
-        FetchResponse.Builder response = FetchResponse.newBuilder();
+            GrpcCall call, FetchApi.Request fetch, FetchApi.Response fetched, boolean encoded, BatchCopies copies) {
+        FetchResponse.Builder response = FetchResponse.newBuilder().setSessionId(fetched.sessionId());
+        List<Result<FetchedRecords>> results = fetched.results();
         RecordDecoder decoder = new RecordDecoder(call.memory(), fetch.maxBytes());
         for (int i = 0; i < results.size(); i++) {
-            FetchApi.Partition requested = fetch.partitions().get(i);
-            FetchedPartition.Builder partition = FetchedPartition.newBuilder()
-                    .setTarget(request.getPartitions(i).getTarget());
+            FetchApi.Partition requested = fetched.partitions().get(i);
+            FetchedPartition.Builder partition =
+                    FetchedPartition.newBuilder().setTarget(CommonMessages.target(requested.id()));
             try {
                 FetchedRecords records = results.get(i).orThrow();
                 FetchedData data = encoded
-                        ? encoded(records)
+                        ? encoded(records, copies)
                         : decoded(records, requested.offset(), requested.maxBytes(), decoder);
                 if (!encoded
                         && decoder.isEmpty()
@@ -249,9 +292,9 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         return response.build();
     }
 
-    private static FetchedData encoded(FetchedRecords records) {
+    private static FetchedData encoded(FetchedRecords records, BatchCopies copies) {
         FetchedData.Builder data = bounds(records);
-        records.batches().forEach(batch -> data.addEncodedBatches(UnsafeByteOperations.unsafeWrap(batch)));
+        records.batches().forEach(batch -> data.addEncodedBatches(copies.of(batch)));
         return data.setNextOffset(records.nextOffset()).build();
     }
 
@@ -270,8 +313,9 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     }
 
     private static FetchedData.Builder bounds(FetchedRecords records) {
-        return FetchedData.newBuilder()
-                .setHighWatermark(records.highWatermark())
+        FetchedData.Builder data = FetchedData.newBuilder();
+        records.preferredReplica().ifPresent(data::setPreferredReadReplica);
+        return data.setHighWatermark(records.highWatermark())
                 .setLastStableOffset(records.lastStableOffset())
                 .setLogStartOffset(records.logStartOffset())
                 .setLeaderEpoch(records.leaderEpoch());

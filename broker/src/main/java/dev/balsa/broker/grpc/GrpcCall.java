@@ -87,6 +87,11 @@ final class GrpcCall implements RequestContext, ResponseStream {
     }
 
     @Override
+    public String clientId() {
+        return origin.clientId();
+    }
+
+    @Override
     public long remainingNanos() {
         return UnaryCalls.remainingNanos(deadline);
     }

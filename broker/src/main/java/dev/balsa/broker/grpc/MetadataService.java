@@ -29,7 +29,13 @@ final class MetadataService implements BindableService {
     @Override
     public ServerServiceDefinition bindService() {
         return new ServiceBuilder(MetadataServiceGrpc.getServiceDescriptor(), identity)
-                .add(MetadataServiceGrpc.getGetMetadataMethod(), this::getMetadata)
+                .add(
+                        MetadataServiceGrpc.getGetMetadataMethod(),
+                        (call, request) -> api.serve(
+                                call, request::getTopicsList, () -> getMetadata(call, request), (response, error) -> {
+                                    error.throwIfPresent();
+                                    return response;
+                                }))
                 .build();
     }
 

@@ -4,8 +4,13 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.AdminApi;
+import dev.balsa.broker.api.admin.ElectionApi;
 import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.controller.ControllerCommand.Resizing;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.peer.Forwarder;
+import dev.balsa.proto.v1.CancelReassignmentRequest;
+import dev.balsa.proto.v1.CancelReassignmentResponse;
 import dev.balsa.proto.v1.DeleteRecordsRequest;
 import dev.balsa.proto.v1.DeleteRecordsResponse;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
@@ -22,12 +27,19 @@ import java.util.concurrent.CompletableFuture;
 final class PartitionService implements BindableService {
     private final BrokerIdentity identity;
     private final AdminApi api;
+    private final ElectionApi elections;
     private final MetadataMessages messages;
     private final Forwarder forwarder;
 
-    PartitionService(BrokerIdentity identity, AdminApi api, MetadataMessages messages, Forwarder forwarder) {
+    PartitionService(
+            BrokerIdentity identity,
+            AdminApi api,
+            ElectionApi elections,
+            MetadataMessages messages,
+            Forwarder forwarder) {
         this.identity = identity;
         this.api = api;
+        this.elections = elections;
         this.messages = messages;
         this.forwarder = forwarder;
     }
@@ -38,6 +50,8 @@ final class PartitionService implements BindableService {
                 .add(PartitionServiceGrpc.getTransferLeadershipMethod(), forwarder, this::transferLeadership)
                 .add(PartitionServiceGrpc.getDeleteRecordsMethod(), forwarder, this::deleteRecords)
                 .add(PartitionServiceGrpc.getReassignPartitionMethod(), forwarder, this::reassignPartition)
+                .add(PartitionServiceGrpc.getCancelReassignmentMethod(), forwarder, this::cancelReassignment)
+                .add(PartitionServiceGrpc.getElectLeadersMethod(), forwarder, elections::electPreferred)
                 .build();
     }
 
@@ -58,14 +72,25 @@ final class PartitionService implements BindableService {
     }
 
     private CompletableFuture<ReassignPartitionResponse> reassignPartition(
-            RequestContext call, ReassignPartitionRequest request) {
+            RequestContext call, ReassignPartitionRequest request) throws FailureException {
+        api.checkUpgraded("keep_replication_factor", request.getKeepReplicationFactor());
         var command = new ControllerCommand.ReassignPartition(
                 request.getTarget().getTopic(),
                 request.getTarget().getPartition(),
                 request.getReplicasList(),
-                request.getValidateOnly());
+                request.getValidateOnly(),
+                request.getKeepReplicationFactor() ? Resizing.FORBIDDEN : Resizing.PERMANENT,
+                request.getAllowDownBrokers());
         return api.reassignPartition(call, command)
                 .thenApply(partition -> ReassignPartitionResponse.newBuilder()
+                        .setPartition(messages.partition(partition))
+                        .build());
+    }
+
+    private CompletableFuture<CancelReassignmentResponse> cancelReassignment(
+            RequestContext call, CancelReassignmentRequest request) {
+        return api.cancelReassignment(call, CommonMessages.partition(request.getTarget()))
+                .thenApply(partition -> CancelReassignmentResponse.newBuilder()
                         .setPartition(messages.partition(partition))
                         .build());
     }

@@ -5,10 +5,14 @@ import static dev.balsa.proto.v1.TimestampType.TIMESTAMP_TYPE_UNSPECIFIED;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.CommonMessages;
+import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.produce.KeyPartitioner;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProduceSession;
+import dev.balsa.broker.api.produce.SplitWrite;
+import dev.balsa.broker.api.produce.WriteCondition;
 import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -35,9 +39,11 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /** Adapts {@link ProduceApi} to gRPC. Handlers run on network threads. */
 final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
@@ -60,6 +66,7 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                 call -> api.initProducer(call)
                         .thenApply(id -> InitProducerResponse.newBuilder()
                                 .setProducerId(id)
+                                .setSupportsConditionalAppend(api.supportsConditions())
                                 .build()));
     }
 
@@ -67,23 +74,47 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
     public void produce(ProduceRequest request, StreamObserver<ProduceResponse> observer) {
         GrpcCall.serve(observer, call -> {
             identity.checkCluster(request.getClusterId());
-            return produce(call, request).thenApply(results -> {
-                ProduceResponse.Builder response = ProduceResponse.newBuilder();
-                for (int i = 0; i < results.size(); i++) {
-                    response.addResults(message(request.getWrites(i).getTarget(), results.get(i)));
-                }
-                return response.build();
-            });
+            long sizeBytes = call.sizeBytes(request);
+            return partitioner()
+                    .split(call, request.getWritesList(), sizeBytes)
+                    .thenCompose(writes -> produceParts(call, request, writes, sizeBytes));
+        });
+    }
+
+    KeyPartitioner partitioner() {
+        return api.partitioner();
+    }
+
+    private CompletableFuture<ProduceResponse> produceParts(
+            GrpcCall call, ProduceRequest request, List<SplitWrite> writes, long sizeBytes) {
+        List<PartitionWrite> parts = SplitWrite.flatten(writes);
+        CompletableFuture<List<Result<ProduceOutcome.Appended>>> produced = parts.isEmpty() && !writes.isEmpty()
+                ? CompletableFuture.completedFuture(List.of())
+                : produce(
+                        call,
+                        request.toBuilder().clearWrites().addAllWrites(parts).build(),
+                        sizeBytes);
+        return produced.thenApply(results -> {
+            Iterator<PartitionWriteResult> messages = IntStream.range(0, parts.size())
+                    .mapToObj(i -> message(
+                            CommonMessages.target(
+                                    CommonMessages.partition(parts.get(i).getTarget())),
+                            results.get(i)))
+                    .iterator();
+            ProduceResponse.Builder response = ProduceResponse.newBuilder();
+            writes.forEach(write -> response.addResults(write.result(messages)));
+            return response.build();
         });
     }
 
     /** Returns one result per write, in order. */
-    CompletableFuture<List<Result<ProduceOutcome.Appended>>> produce(GrpcCall call, ProduceRequest request) {
+    CompletableFuture<List<Result<ProduceOutcome.Appended>>> produce(
+            GrpcCall call, ProduceRequest request, long sizeBytes) {
         List<PartitionWrite> writes = request.getWritesList();
         String transactionalId = request.getTransactionalId();
         return Futures.attempt(() -> {
-            ProduceApi.Request produce = request(
-                    writes, request.getAcks(), request.getTimeoutMs(), call.sizeBytes(request), transactionalId, false);
+            ProduceApi.Request produce =
+                    request(writes, request.getAcks(), request.getTimeoutMs(), sizeBytes, transactionalId, false);
             return api.produce(
                     call,
                     produce,
@@ -140,6 +171,11 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
                     forwards = request.getForward();
                 }
                 List<PartitionWrite> writes = request.getWritesList();
+                if (partitioner().needsSplit(call, writes)) {
+                    throw Failures.invalid(
+                                    "ProduceStream does not partition by key; name the partition in the target, or use Produce")
+                            .toException();
+                }
                 AckLevel acks = request.getAcks();
                 String transactionalId = request.getTransactionalId();
                 session.submit(
@@ -200,12 +236,20 @@ final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplBase {
         for (PartitionWrite write : messages) {
             writes.add(new ProduceApi.Write(
                     CommonMessages.partition(write.getTarget()),
-                    maxBatchBytes -> encoder.batch(write, isTransactional, maxBatchBytes),
+                    limit -> encoder.batch(write, isTransactional, limit),
                     write.getLeaderEpoch(),
-                    mayResume && write.getResume()));
+                    mayResume && write.getResume(),
+                    /* acceptsUnknownProducer= */ false,
+                    condition(write)));
         }
         return new ProduceApi.Request(
                 writes, acks(level), timeoutMs, sizeBytes, isTransactional ? transactionalId : null);
+    }
+
+    private static WriteCondition condition(PartitionWrite write) throws FailureException {
+        return new WriteCondition(
+                CommonMessages.optional(write.hasExpectedEndOffset(), write.getExpectedEndOffset()),
+                GroupMessages.topicId(write.getTopicId()));
     }
 
     private static PartitionWriteResult message(TopicPartition target, Result<ProduceOutcome.Appended> result) {

@@ -3,7 +3,10 @@ package dev.balsa.broker.grpc;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.routing.RedirectException;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.peer.Forwarder;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
@@ -43,6 +46,24 @@ final class ServiceBuilder {
         return bind(
                 method,
                 (request, observer) -> GrpcCall.serve(observer, forwarder, method, request, checked(request, handler)));
+    }
+
+    /**
+     * Adds a method that is served, and authorized, by the broker in the request's optional {@code broker_id} field.
+     * The request also needs a {@code no_forward} field.
+     */
+    <Q extends Message, R> ServiceBuilder addPerBroker(
+            MethodDescriptor<Q, R> method, Forwarder forwarder, Handler<Q, R> handler) {
+        return add(method, forwarder, (call, request) -> {
+            FieldDescriptor field = request.getDescriptorForType().findFieldByName("broker_id");
+            int brokerId = request.hasField(field) ? (int) request.getField(field) : identity.brokerId();
+            if (brokerId != identity.brokerId()) {
+                throw new RedirectException(Failures.invalid("this is broker " + identity.brokerId()
+                                + "; send the request to broker " + brokerId + ", or allow forwarding")
+                        .withLeader(new LeaderAddress(brokerId, "", 0)));
+            }
+            return handler.handle(call, request);
+        });
     }
 
     /** Adds a method that this broker serves from memory. */

@@ -4,6 +4,7 @@ import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.proto.v1.AddPartitionsRequest;
 import dev.balsa.proto.v1.AddPartitionsResponse;
@@ -15,9 +16,11 @@ import dev.balsa.proto.v1.DeleteTopicRequest;
 import dev.balsa.proto.v1.DeleteTopicResponse;
 import dev.balsa.proto.v1.GetTopicRequest;
 import dev.balsa.proto.v1.GetTopicResponse;
+import dev.balsa.proto.v1.ReplicaAssignment;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Adapts the topic requests of {@link AdminApi} to gRPC, and forwards them to the active controller. */
@@ -46,13 +49,16 @@ final class TopicService implements BindableService {
                 .build();
     }
 
-    private CompletableFuture<CreateTopicResponse> createTopic(RequestContext call, CreateTopicRequest request) {
+    private CompletableFuture<CreateTopicResponse> createTopic(RequestContext call, CreateTopicRequest request)
+            throws FailureException {
+        api.checkUpgraded("a replica assignment", request.getAssignmentsCount() > 0);
         var command = new ControllerCommand.CreateTopic(
                 request.getName(),
                 request.getPartitions(),
                 request.getReplicationFactor(),
                 request.getConfigsMap(),
-                request.getValidateOnly());
+                request.getValidateOnly(),
+                brokers(request.getAssignmentsList()));
         CompletableFuture<CreateTopicResponse> response = api.createTopic(call, command, !request.getNoWait())
                 .thenApply(created -> CreateTopicResponse.newBuilder()
                         .setTopic(messages.topic(created.topic()))
@@ -68,8 +74,15 @@ final class TopicService implements BindableService {
                         created -> api.awaitTopic(request.getName()).thenApply(_ -> created));
     }
 
-    private CompletableFuture<AddPartitionsResponse> addPartitions(RequestContext call, AddPartitionsRequest request) {
-        var command = new ControllerCommand.AddPartitions(request.getName(), request.getPartitions());
+    private CompletableFuture<AddPartitionsResponse> addPartitions(RequestContext call, AddPartitionsRequest request)
+            throws FailureException {
+        api.checkUpgraded("a replica assignment", request.getAssignmentsCount() > 0);
+        api.checkUpgraded("validate_only", request.getValidateOnly());
+        var command = new ControllerCommand.AddPartitions(
+                request.getName(),
+                request.getPartitions(),
+                request.getValidateOnly(),
+                brokers(request.getAssignmentsList()));
         return api.addPartitions(call, command, !request.getNoWait())
                 .thenApply(topic -> AddPartitionsResponse.newBuilder()
                         .setTopic(messages.topic(topic))
@@ -101,5 +114,9 @@ final class TopicService implements BindableService {
                         .putAllConfigs(topic.configs())
                         .putAllDefaultConfigs(api.defaultConfigs(topic))
                         .build());
+    }
+
+    private static List<List<Integer>> brokers(List<ReplicaAssignment> assignments) {
+        return assignments.stream().map(ReplicaAssignment::getReplicasList).toList();
     }
 }

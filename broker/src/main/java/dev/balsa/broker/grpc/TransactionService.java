@@ -3,6 +3,7 @@ package dev.balsa.broker.grpc;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.transaction.ProducersApi;
 import dev.balsa.broker.api.transaction.TransactionApi;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.error.Failure;
@@ -32,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 final class TransactionService implements BindableService {
     private final BrokerIdentity identity;
     private final TransactionApi api;
+    private final ProducersApi producers;
     private final ProduceService produce;
     private final OffsetService offsets;
     private final Forwarder forwarder;
@@ -41,12 +43,14 @@ final class TransactionService implements BindableService {
     TransactionService(
             BrokerIdentity identity,
             TransactionApi api,
+            ProducersApi producers,
             ProduceService produce,
             OffsetService offsets,
             Forwarder forwarder,
             Forwarder writeForwarder) {
         this.identity = identity;
         this.api = api;
+        this.producers = producers;
         this.produce = produce;
         this.offsets = offsets;
         this.forwarder = forwarder;
@@ -63,6 +67,8 @@ final class TransactionService implements BindableService {
                 .add(TransactionServiceGrpc.getListTransactionsMethod(), api::list)
                 .add(TransactionServiceGrpc.getDescribeTransactionMethod(), forwarder, this::describeTransaction)
                 .add(TransactionServiceGrpc.getAbortTransactionMethod(), forwarder, this::abortTransaction)
+                .add(TransactionServiceGrpc.getDescribeProducersMethod(), forwarder, producers::describe)
+                .add(TransactionServiceGrpc.getAbortOpenTransactionMethod(), forwarder, producers::abort)
                 .build();
     }
 
@@ -110,8 +116,13 @@ final class TransactionService implements BindableService {
 
     private CompletableFuture<WriteTransactionResponse> writeTransaction(GrpcCall call, WriteTransactionRequest request)
             throws FailureException {
-        WriteTransactionCall write = new WriteTransactionCall(call, request, produce, offsets);
-        return api.write(call, write.request()).thenApply(write::response);
+        WriteTransactionCall.validate(request);
+        return produce.partitioner()
+                .splitTransaction(call, request.getWritesList(), call.sizeBytes(request), request.getSequence())
+                .thenCompose(writes -> {
+                    WriteTransactionCall write = new WriteTransactionCall(call, request, writes, produce, offsets);
+                    return api.write(call, write.request()).thenApply(write::response);
+                });
     }
 
     private CompletableFuture<DescribeTransactionResponse> describeTransaction(

@@ -1,9 +1,9 @@
 package dev.balsa.broker.grpc;
 
-import com.google.protobuf.MessageLite;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.produce.SplitWrite;
 import dev.balsa.broker.api.transaction.TransactionWrite;
 import dev.balsa.broker.coordinator.transaction.TransactionReply;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
@@ -32,8 +32,10 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Turns one {@code WriteTransaction} request into the produce and offset commit requests of its transaction. */
@@ -42,59 +44,97 @@ final class WriteTransactionCall implements TransactionWrite.Content {
 
     private final GrpcCall call;
     private final WriteTransactionRequest request;
+    private final List<SplitWrite> split;
+    private final List<PartitionWrite> parts;
     private final ProduceService produce;
     private final OffsetService offsets;
 
     WriteTransactionCall(
-            GrpcCall call, WriteTransactionRequest request, ProduceService produce, OffsetService offsets) {
+            GrpcCall call,
+            WriteTransactionRequest request,
+            List<SplitWrite> split,
+            ProduceService produce,
+            OffsetService offsets) {
         this.call = call;
         this.request = request;
+        this.split = split;
+        this.parts = SplitWrite.flatten(split);
         this.produce = produce;
         this.offsets = offsets;
     }
 
     /** @throws FailureException {@code INVALID_REQUEST} */
-    TransactionWrite request() throws FailureException {
+    static void validate(WriteTransactionRequest request) throws FailureException {
         if (request.getWritesCount() == 0 && !request.hasOffsets()) {
             throw invalid("the request has neither writes nor offsets; add at least one");
         }
         if (request.hasOffsets() && request.getOffsets().getOffsetsCount() == 0) {
             throw invalid("offsets is set and lists no offset; add one, or omit the field");
         }
-        List<PartitionId> partitions = new ArrayList<>();
         for (PartitionWrite write : request.getWritesList()) {
             if (write.getRecords().getRecordsCount() == 0
                     || write.hasProducer()
                     || write.getResume()
+                    || write.hasExpectedEndOffset()
+                    || !write.getTopicId().isEmpty()
                     || write.getLeaderEpoch() != 0) {
                 throw invalid(
                         "a write of WriteTransaction needs a target and at least one record; omit its other fields");
             }
-            partitions.add(CommonMessages.partition(write.getTarget()));
         }
-        WriteRequestId id = new WriteRequestId(request.getSequence(), digest());
+    }
+
+    TransactionWrite request() {
+        List<PartitionId> partitions = new ArrayList<>();
+        parts.forEach(write -> partitions.add(CommonMessages.partition(write.getTarget())));
+        // A write that could not be split is authorized too, but has no partition that could be a duplicate.
+        Set<PartitionId> listed = new HashSet<>(partitions);
+        for (SplitWrite write : split) {
+            PartitionId target = CommonMessages.partition(write.original().getTarget());
+            if (write.failure() != null && listed.add(target)) {
+                partitions.add(target);
+            }
+        }
+        List<Integer> counts = split.stream().map(SplitWrite::partitionCount).toList();
+        WriteRequestId id = new WriteRequestId(
+                request.getSequence(), digest(), counts.stream().allMatch(count -> count == 0) ? List.of() : counts);
         return new TransactionWrite(request.getTransactionalId(), id, partitions, request.getTimeoutMs(), this);
     }
 
     /** Covers what is written. It leaves out the member's identity, which may change between attempts. */
     private String digest() {
-        MessageLite content = WriteTransactionRequest.newBuilder()
+        WriteTransactionRequest.Builder content = WriteTransactionRequest.newBuilder()
                 .addAllWrites(request.getWritesList())
                 .setOffsets(request.getOffsets().toBuilder()
                         .clearMemberId()
                         .clearMemberEpoch()
-                        .clearInstanceId())
-                .build();
+                        .clearInstanceId());
+        content.getWritesBuilderList().forEach(write -> omitZero(write.getTargetBuilder()));
+        content.getOffsetsBuilder().getOffsetsBuilderList().forEach(offset -> omitZero(offset.getTargetBuilder()));
         try (var out = new DigestOutputStream(OutputStream.nullOutputStream(), MessageDigest.getInstance("SHA-256"))) {
-            content.writeTo(out);
+            content.build().writeTo(out);
             return HexFormat.of().formatHex(out.getMessageDigest().digest(), 0, DIGEST_BYTES);
         } catch (IOException | NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java platform has SHA-256, and the stream does no I/O", e);
         }
     }
 
+    /** A coordinator of an earlier version, which may have served another attempt, does not encode partition 0. */
+    private static void omitZero(TopicPartition.Builder target) {
+        if (target.getPartition() == 0) {
+            target.clearPartition();
+        }
+    }
+
     @Override
     public CompletableFuture<List<Long>> produce(TransactionIdentity transaction) {
+        // Reported only now, because the coordinator first looks for an attempt that has committed.
+        for (SplitWrite write : split) {
+            if (write.failure() != null) {
+                return Futures.failed(write.failure()
+                        .with("topic", write.original().getTarget().getTopic()));
+            }
+        }
         if (request.getWritesCount() == 0) {
             return CompletableFuture.completedFuture(List.of());
         }
@@ -105,9 +145,8 @@ final class WriteTransactionCall implements TransactionWrite.Content {
         ProduceRequest.Builder writes = ProduceRequest.newBuilder()
                 .setTransactionalId(transaction.transactionalId())
                 .setTimeoutMs(timeoutMs());
-        request.getWritesList()
-                .forEach(write -> writes.addWrites(write.toBuilder().setProducer(producer)));
-        return produce.produce(call, writes.build()).thenCompose(this::baseOffsets);
+        parts.forEach(write -> writes.addWrites(write.toBuilder().setProducer(producer)));
+        return produce.produce(call, writes.build(), call.sizeBytes(request)).thenCompose(this::baseOffsets);
     }
 
     /** Fails with the error that a retry cannot cure, if there is one. */
@@ -115,7 +154,7 @@ final class WriteTransactionCall implements TransactionWrite.Content {
         List<Long> baseOffsets = new ArrayList<>();
         List<Failure> failures = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {
-            TopicPartition target = request.getWrites(i).getTarget();
+            TopicPartition target = parts.get(i).getTarget();
             results.get(i)
                     .match(
                             appended -> baseOffsets.add(appended.baseOffset()),
@@ -153,12 +192,21 @@ final class WriteTransactionCall implements TransactionWrite.Content {
         WriteTransactionResponse.Builder response =
                 WriteTransactionResponse.newBuilder().setDuplicate(written.isDuplicate());
         for (int i = 0; i < request.getWritesCount(); i++) {
-            PartitionWrite write = request.getWrites(i);
-            long baseOffset = written.baseOffsets().get(i);
-            response.addWrites(CommittedWrite.newBuilder()
-                    .setTarget(write.getTarget())
-                    .setBaseOffset(baseOffset)
-                    .setLastOffset(baseOffset + write.getRecords().getRecordsCount() - 1));
+            // The attempt that committed may have seen fewer partitions than this one.
+            int count = written.partitionCounts().isEmpty()
+                    ? 0
+                    : written.partitionCounts().get(i);
+            for (SplitWrite.Part part : SplitWrite.of(request.getWrites(i), count, request.getSequence())
+                    .parts()) {
+                PartitionWrite write = part.write();
+                long baseOffset = written.baseOffsets().get(response.getWritesCount());
+                response.addWrites(CommittedWrite.newBuilder()
+                        .setTarget(CommonMessages.target(CommonMessages.partition(write.getTarget())))
+                        .setWriteIndex(i)
+                        .addAllRecordIndexes(part.recordIndexes())
+                        .setBaseOffset(baseOffset)
+                        .setLastOffset(baseOffset + write.getRecords().getRecordsCount() - 1));
+            }
         }
         return response.build();
     }

@@ -3,10 +3,12 @@ package dev.balsa.broker.http;
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.memory.HttpCallBudget;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.config.AuthenticationMethod;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.grpc.LocalServer;
 import dev.balsa.broker.security.Authenticator;
 import java.time.Duration;
 import java.util.OptionalInt;
@@ -20,13 +22,34 @@ public final class BrokerAccess {
     private final BrokerApi api;
     private final ClientMemory memory;
     private final Authenticator authenticator;
-    /** All HTTP clients together may use as much memory as one gRPC connection. */
+    private final LocalServer services;
+    private final HttpCallBudget calls;
+    /** Scrapes and extensions together may use as much memory as one gRPC connection. */
     private final ClientMemory.Shares shares = new ClientMemory.Shares();
 
-    public BrokerAccess(BrokerApi api, ClientMemory memory, Authenticator authenticator) {
+    public BrokerAccess(
+            BrokerApi api,
+            ClientMemory memory,
+            Authenticator authenticator,
+            LocalServer services,
+            HttpCallBudget calls) {
+        this.services = services;
+        this.calls = calls;
         this.authenticator = authenticator;
         this.api = api;
         this.memory = memory;
+    }
+
+    LocalServer services() {
+        return services;
+    }
+
+    HttpCallBudget calls() {
+        return calls;
+    }
+
+    Authenticator authenticator() {
+        return authenticator;
     }
 
     public BrokerApi api() {

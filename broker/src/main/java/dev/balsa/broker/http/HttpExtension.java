@@ -8,7 +8,7 @@ public interface HttpExtension {
      * Called once per node, before log recovery, so it should be cheap. The handler is started and stopped with the
      * listener.
      *
-     * <p>It is offered every request except those for {@code /metrics}, {@code /healthz} and {@code /readyz}, and
+     * <p>It is offered every request but those for the API, {@code /metrics}, {@code /healthz} and {@code /readyz} and
      * returns false for paths that it does not serve. It may block. The listener bounds the request body to 4 MiB and
      * the requests in flight to 16, including open streams; further ones wait up to 10 s and then get status 503.
      */

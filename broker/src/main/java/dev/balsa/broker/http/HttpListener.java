@@ -3,6 +3,7 @@ package dev.balsa.broker.http;
 import dev.balsa.broker.http.ReadOnlyHandler.Reply;
 import dev.balsa.broker.http.metrics.NodeMetrics;
 import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.net.Endpoint;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -37,7 +38,7 @@ public final class HttpListener {
     /** Also bounds the queue of the thread pool. */
     private static final int MAX_CONNECTIONS = 256;
 
-    private static final int MAX_BODY_BYTES = 4 << 20;
+    static final int MAX_BODY_BYTES = 4 << 20;
     private static final Duration MAX_WAIT = Duration.ofSeconds(10);
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
     /** Applies while all connections are in use, so that idle ones cannot lock out the probes. */
@@ -55,7 +56,7 @@ public final class HttpListener {
     public static HttpListener start(
             Endpoint endpoint, NodeAccess node, NodeMetrics metrics, List<HttpExtension> extensions)
             throws IOException {
-        return start(endpoint, null, node, metrics, extensions);
+        return start(endpoint, null, WrongPortLog.silent(), node, metrics, extensions);
     }
 
     /**
@@ -65,6 +66,7 @@ public final class HttpListener {
     public static HttpListener start(
             Endpoint endpoint,
             @Nullable BrokerTls tls,
+            WrongPortLog wrongPorts,
             NodeAccess node,
             NodeMetrics metrics,
             List<HttpExtension> extensions)
@@ -79,7 +81,7 @@ public final class HttpListener {
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
         // Without an acceptor thread, Jetty drains the accept queue past the connection limit and closes the excess.
-        ServerConnector connector = new ServerConnector(server, 1, 1, TlsConnectors.factories(http, tls));
+        ServerConnector connector = new InspectedConnector(server, http, tls, wrongPorts);
         connector.setHost(endpoint.host());
         connector.setPort(endpoint.port());
         connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
@@ -144,6 +146,7 @@ public final class HttpListener {
                 new ReadOnlyHandler("/healthz", () -> probe(node.status(), NodeStatus::live)),
                 new ReadOnlyHandler("/readyz", () -> probe(node.status(), NodeStatus::isReady)),
                 scrapes,
+                new ApiHandler(node),
                 limit(MAX_EXTENSION_REQUESTS, bounded));
     }
 

@@ -1,4 +1,4 @@
-/** The HTTP listener: health probes, metrics, and the routes that other modules add through {@link HttpExtension}. */
+/** The HTTP listener: the API, health probes, metrics, and the routes of each {@link HttpExtension}. */
 @NullMarked
 package dev.balsa.broker.http;
 

@@ -13,11 +13,14 @@ public enum Limit {
             Unit.COUNT,
             Effect.REJECTION,
             "close unused clients, or raise max.connections and the open file limit of the process"),
+    HTTP_CALLS(Unit.COUNT, Effect.BACKPRESSURE, "send fewer calls at once, or use gRPC"),
+    HTTP_WAITING_CALLS(Unit.COUNT, Effect.REJECTION, "spread HTTP consumers over the brokers, or use gRPC"),
     REPLICAS(Unit.COUNT, Effect.NOTICE, "delete topics, add brokers, or raise the heap and journal.files"),
     PARTITIONS(Unit.COUNT, Effect.NOTICE, "delete topics or, for up to 100,000, raise the heap of every node"),
     ACLS(Unit.COUNT, Effect.NOTICE, "delete unused ACLs, or replace literal ones by prefixed ones"),
     USERS(Unit.COUNT, Effect.NOTICE, "delete unused users, or authenticate with certificates or tokens"),
     QUOTAS(Unit.COUNT, Effect.NOTICE, "delete unused quotas, or use the default quota"),
+    GROUP_OPTIONS(Unit.COUNT, Effect.NOTICE, "reset the options of unused groups, or set defaults for all brokers"),
     PRODUCERS(
             Unit.COUNT, Effect.REJECTION, "reuse producers, lower producer.id.expiration.ms, or raise state.max.bytes"),
     TRANSACTIONAL_IDS(
@@ -37,6 +40,7 @@ public enum Limit {
     PRODUCER_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap"),
     PRODUCE_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap"),
     FETCH_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap and the direct memory"),
+    FETCH_SESSIONS(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap"),
     REQUEST_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap");
 
     /** The key of the limit's id in {@link Failure#metadata}. */

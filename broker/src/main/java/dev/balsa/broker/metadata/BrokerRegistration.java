@@ -1,6 +1,9 @@
 package dev.balsa.broker.metadata;
 
 import dev.balsa.raft.ReplicaId;
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -13,6 +16,7 @@ import java.util.UUID;
  * @param controllerOnly whether it hosts no partitions
  * @param features the feature levels that its version supports
  * @param kafkaEndpoint host:port of the Kafka listener; empty if it has none
+ * @param topicDefaults the defaults of topic options in its configuration file; empty below feature level 9
  */
 public record BrokerRegistration(
         int id,
@@ -22,7 +26,12 @@ public record BrokerRegistration(
         String rack,
         boolean controllerOnly,
         FeatureRange features,
-        String kafkaEndpoint) {
+        String kafkaEndpoint,
+        Map<String, String> topicDefaults) {
+    public BrokerRegistration {
+        topicDefaults = Collections.unmodifiableMap(new TreeMap<>(topicDefaults));
+    }
+
     /** The registration of a broker without a Kafka listener. */
     public BrokerRegistration(
             int id,
@@ -32,7 +41,7 @@ public record BrokerRegistration(
             String rack,
             boolean controllerOnly,
             FeatureRange features) {
-        this(id, incarnation, endpoint, peerEndpoint, rack, controllerOnly, features, "");
+        this(id, incarnation, endpoint, peerEndpoint, rack, controllerOnly, features, "", Map.of());
     }
 
     /** The registration of a broker of this version without a Kafka listener. */
@@ -43,5 +52,21 @@ public record BrokerRegistration(
 
     public ReplicaId replicaId() {
         return new ReplicaId(id, incarnation);
+    }
+
+    /** Returns the part of this registration that a cluster stores at a feature level. */
+    public BrokerRegistration storedAt(int featureLevel) {
+        return featureLevel >= FeatureLevel.KAFKA_ADMINISTRATION
+                ? this
+                : new BrokerRegistration(
+                        id,
+                        incarnation,
+                        endpoint,
+                        peerEndpoint,
+                        rack,
+                        controllerOnly,
+                        features,
+                        kafkaEndpoint,
+                        Map.of());
     }
 }

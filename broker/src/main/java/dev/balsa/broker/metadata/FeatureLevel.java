@@ -14,6 +14,18 @@ public final class FeatureLevel {
     /** Version 2 of the file {@code balsa.history}. */
     public static final int COMPRESSED_LINEAGES = 9;
 
+    /** Kafka's options and administrative state in the metadata log, and batches above 8 MiB. */
+    public static final int KAFKA_ADMINISTRATION = 9;
+
+    /** Followers serve fetches, and report their readers to the leader. */
+    public static final int FOLLOWER_FETCH = 9;
+
+    /** Leaders check the expected end offset and the topic id of a write. */
+    public static final int CONDITIONAL_APPEND = 9;
+
+    /** Transaction coordinators split writes by key, and store the partition counts that they used. */
+    public static final int KEYED_TRANSACTIONS = 9;
+
     /** The highest level that this version supports; new clusters start at it. */
     public static final int LATEST = COMPRESSED_LINEAGES;
 

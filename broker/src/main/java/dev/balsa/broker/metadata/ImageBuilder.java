@@ -36,6 +36,7 @@ public final class ImageBuilder {
     private final List<ReplicaSetChange> replicaChanges = new ArrayList<>();
     private boolean brokersCopied;
     private boolean topicsCopied;
+    private boolean configsCopied;
     private long version;
     private long nextGroupId;
     private long nextProducerId;
@@ -48,6 +49,7 @@ public final class ImageBuilder {
     private SortedSet<ReplicaId> fenced;
     private ClusterMembership membership;
     private SecurityImage security;
+    private NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> configs;
 
     /** Null unless {@link #security} is out of date. */
     private @Nullable NavigableMap<String, SecurityEntry> changedSecurity;
@@ -65,6 +67,7 @@ public final class ImageBuilder {
         this.fenced = base.fenced();
         this.membership = base.membership();
         this.security = base.security();
+        this.configs = base.dynamicConfigs();
     }
 
     /** Sets the Raft index up to which the log is applied. */
@@ -86,6 +89,7 @@ public final class ImageBuilder {
             case BrokerRegistered registered -> applyBroker(registered.registration());
             case TopicCreated topic -> applyTopic(topic);
             case TopicConfigured topic -> applyConfigs(topic);
+            case MetadataRecord.ConfigsChanged changed -> applyDynamicConfigs(changed);
             case PartitionCreated partition -> applyPartition(partition);
             case TopicDeleted topic -> applyDeletion(topic.topicId());
             case ProducerIdsAllocated ids -> applyProducerIds(ids);
@@ -119,7 +123,8 @@ public final class ImageBuilder {
                 featureLevel,
                 fenced,
                 membership,
-                security);
+                security,
+                configs);
     }
 
     public MetadataDelta delta() {
@@ -140,6 +145,19 @@ public final class ImageBuilder {
     private void applyUnregistration(int brokerId) {
         copyBrokersOnWrite();
         brokers.remove(brokerId);
+        applyDynamicConfigs(new MetadataRecord.ConfigsChanged(ConfigScope.broker(brokerId), new TreeMap<>()));
+    }
+
+    private void applyDynamicConfigs(MetadataRecord.ConfigsChanged changed) {
+        if (!configsCopied) {
+            configsCopied = true;
+            configs = new TreeMap<>(configs);
+        }
+        if (changed.configs().isEmpty()) {
+            configs.remove(changed.scope());
+        } else {
+            configs.put(changed.scope(), changed);
+        }
     }
 
     private void applyReplicationFactor(MetadataRecord.ReplicationFactorChanged record) {

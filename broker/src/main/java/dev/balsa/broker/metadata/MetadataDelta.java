@@ -5,6 +5,7 @@ import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SequencedMap;
 
 /**
@@ -61,8 +62,13 @@ public record MetadataDelta(
                 || image.featureLevel() != previous.featureLevel()
                 || !image.brokers().equals(previous.brokers())
                 || !image.membership().equals(previous.membership())
+                || !brokerConfigs(image).equals(brokerConfigs(previous))
                 || !image.fenced().equals(previous.fenced())
                 || !image.topics().entrySet().containsAll(previous.topics().entrySet());
+    }
+
+    private static Map<ConfigScope, MetadataRecord.ConfigsChanged> brokerConfigs(MetadataImage image) {
+        return image.dynamicConfigs().headMap(ConfigScope.group(""));
     }
 
     /** Compares two images of the same cluster, for when the records between them are unavailable. */

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param fenced data directories that a recovery declared lost
  * @param membership the operator's goals
  * @param security users, ACLs and quotas
+ * @param dynamicConfigs the run-time options of the brokers and groups that have any
  */
 public record MetadataImage(
         long version,
@@ -40,7 +42,8 @@ public record MetadataImage(
         int featureLevel,
         SortedSet<ReplicaId> fenced,
         ClusterMembership membership,
-        SecurityImage security) {
+        SecurityImage security,
+        NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> dynamicConfigs) {
     /** Ids start at 1: group 0 is the metadata group, and producer id 0 would match an unset field. */
     public static final MetadataImage EMPTY = new MetadataImage(
             0,
@@ -54,14 +57,36 @@ public record MetadataImage(
             FeatureLevel.UNSET,
             Collections.emptySortedSet(),
             ClusterMembership.INITIAL,
-            SecurityImage.EMPTY);
+            SecurityImage.EMPTY,
+            Collections.emptyNavigableMap());
 
     public MetadataImage {
         brokers = Collections.unmodifiableNavigableMap(brokers);
         topics = Collections.unmodifiableNavigableMap(topics);
         topicNames = Collections.unmodifiableNavigableMap(topicNames);
         partitions = Collections.unmodifiableNavigableMap(partitions);
+        dynamicConfigs = Collections.unmodifiableNavigableMap(dynamicConfigs);
         fenced = Collections.unmodifiableSortedSet(fenced);
+    }
+
+    /** Returns the run-time options of a group, a broker or all brokers. */
+    public SortedMap<String, String> configs(ConfigScope scope) {
+        MetadataRecord.ConfigsChanged stored = dynamicConfigs.get(scope);
+        return stored == null ? Collections.emptySortedMap() : stored.configs();
+    }
+
+    /** Returns the run-time value of an option for this broker, or else for all brokers. */
+    public @Nullable String brokerConfig(int brokerId, String name) {
+        String own = configs(ConfigScope.broker(brokerId)).get(name);
+        return own == null ? configs(ConfigScope.CLUSTER).get(name) : own;
+    }
+
+    /** Returns the groups that have options, ordered by name. */
+    public List<String> configuredGroups() {
+        return dynamicConfigs.keySet().stream()
+                .filter(scope -> scope.type() == ConfigScope.Type.GROUP)
+                .map(ConfigScope::name)
+                .toList();
     }
 
     public @Nullable BrokerRegistration broker(int id) {

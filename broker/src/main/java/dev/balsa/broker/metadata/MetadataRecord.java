@@ -1,10 +1,13 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.broker.security.access.Quota;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -22,10 +25,30 @@ public sealed interface MetadataRecord {
 
     /** Creates a topic; its partitions follow in the same entry. */
     record TopicCreated(String name, UUID topicId, int replicationFactor, SortedMap<String, String> configs)
-            implements MetadataRecord {}
+            implements MetadataRecord {
+        /** An older broker would take the topic for an internal one, and keep only its last few segments. */
+        @Override
+        public int featureLevel() {
+            return name.startsWith("__") && !TopicName.isInternal(name)
+                    ? FeatureLevel.KAFKA_ADMINISTRATION
+                    : FeatureLevel.BASELINE;
+        }
+    }
 
     /** Replaces the topic's configuration; omitted options revert to their defaults. */
     record TopicConfigured(UUID topicId, SortedMap<String, String> configs) implements MetadataRecord {}
+
+    /** Replaces the run-time options of a group, a broker or all brokers. */
+    record ConfigsChanged(ConfigScope scope, SortedMap<String, String> configs) implements MetadataRecord {
+        public ConfigsChanged {
+            configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
+        }
+
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.KAFKA_ADMINISTRATION;
+        }
+    }
 
     /** Adds the topic's next partition. */
     record PartitionCreated(UUID topicId, PartitionImage partition) implements MetadataRecord {}
@@ -79,5 +102,12 @@ public sealed interface MetadataRecord {
     record ReplicationFactorChanged(UUID topicId, int replicationFactor) implements MetadataRecord {}
 
     /** Adds, replaces or removes the user, ACL or quota with the key of this entry. */
-    record SecurityChanged(SecurityEntry entry, boolean isRemoved) implements MetadataRecord {}
+    record SecurityChanged(SecurityEntry entry, boolean isRemoved) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return entry instanceof Quota quota && !quota.isPrincipalRates()
+                    ? FeatureLevel.KAFKA_ADMINISTRATION
+                    : FeatureLevel.BASELINE;
+        }
+    }
 }

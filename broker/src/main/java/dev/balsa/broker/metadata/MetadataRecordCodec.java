@@ -20,6 +20,7 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -29,7 +30,7 @@ import java.util.UUID;
 /** Serializes metadata records; see {@code metadata_log.proto}. */
 public final class MetadataRecordCodec {
     /** The highest supported format version. */
-    static final int VERSION = 7;
+    static final int VERSION = 8;
 
     private MetadataRecordCodec() {}
 
@@ -57,6 +58,7 @@ public final class MetadataRecordCodec {
             case BROKER_REGISTERED -> broker(message.getBrokerRegistered());
             case TOPIC_CREATED -> topic(message.getTopicCreated());
             case TOPIC_CONFIGURED -> configured(message.getTopicConfigured());
+            case CONFIGS_CHANGED -> configsChanged(message.getConfigsChanged());
             case PARTITION_CREATED -> partition(message.getPartitionCreated());
             case TOPIC_DELETED ->
                 new TopicDeleted(new UUID(
@@ -96,7 +98,7 @@ public final class MetadataRecordCodec {
         var message = dev.balsa.proto.internal.v1.MetadataFact.newBuilder();
         switch (record) {
             case BrokerRegistered registered ->
-                message.setVersion(registered.registration().kafkaEndpoint().isEmpty() ? 0 : 7)
+                message.setVersion(version(registered.registration()))
                         .setBrokerRegistered(toMessage(registered.registration()));
             case TopicCreated topic -> message.setTopicCreated(toMessage(topic));
             case TopicConfigured topic ->
@@ -105,6 +107,12 @@ public final class MetadataRecordCodec {
                         .setTopicIdHigh(topic.topicId().getMostSignificantBits())
                         .setTopicIdLow(topic.topicId().getLeastSignificantBits())
                         .addAllConfigs(toMessages(topic.configs()));
+            case MetadataRecord.ConfigsChanged(ConfigScope scope, SortedMap<String, String> configs) ->
+                message.setVersion(8)
+                        .getConfigsChangedBuilder()
+                        .setType(scope.type().name())
+                        .setName(scope.name())
+                        .addAllConfigs(toMessages(configs));
             case PartitionCreated partition -> message.setPartitionCreated(toMessage(partition));
             case TopicDeleted topic ->
                 message.getTopicDeletedBuilder()
@@ -142,7 +150,8 @@ public final class MetadataRecordCodec {
                         .setTopicIdLow(changed.topicId().getLeastSignificantBits())
                         .setReplicationFactor(changed.replicationFactor());
             case MetadataRecord.SecurityChanged changed ->
-                message.setVersion(5).setSecurityChanged(SecurityRecordCodec.encode(changed));
+                message.setVersion(changed.featureLevel() == FeatureLevel.BASELINE ? 5 : 8)
+                        .setSecurityChanged(SecurityRecordCodec.encode(changed));
             case ReplicasChanged changed -> {
                 var changedMessage = message.getReplicasChangedBuilder()
                         .setGroupId(changed.group().value());
@@ -164,6 +173,7 @@ public final class MetadataRecordCodec {
                 .setMinFeatureLevel(broker.features().min())
                 .setMaxFeatureLevel(broker.features().max())
                 .setKafkaEndpoint(broker.kafkaEndpoint())
+                .addAllTopicDefaults(toMessages(broker.topicDefaults()))
                 .build();
     }
 
@@ -177,7 +187,7 @@ public final class MetadataRecordCodec {
                 .build();
     }
 
-    private static List<TopicConfig> toMessages(SortedMap<String, String> configs) {
+    private static List<TopicConfig> toMessages(Map<String, String> configs) {
         return configs.entrySet().stream()
                 .map(config -> TopicConfig.newBuilder()
                         .setKey(config.getKey())
@@ -228,7 +238,8 @@ public final class MetadataRecordCodec {
                 message.getRack(),
                 message.getControllerOnly(),
                 new FeatureRange(message.getMinFeatureLevel(), message.getMaxFeatureLevel()),
-                message.getKafkaEndpoint()));
+                message.getKafkaEndpoint(),
+                configs(message.getTopicDefaultsList())));
     }
 
     private static MetadataRecord topic(dev.balsa.proto.internal.v1.TopicCreated message) {
@@ -242,6 +253,23 @@ public final class MetadataRecordCodec {
     private static MetadataRecord configured(dev.balsa.proto.internal.v1.TopicConfigured message) {
         return new TopicConfigured(
                 new UUID(message.getTopicIdHigh(), message.getTopicIdLow()), configs(message.getConfigsList()));
+    }
+
+    private static int version(BrokerRegistration broker) {
+        if (!broker.topicDefaults().isEmpty()) {
+            return 8;
+        }
+        return broker.kafkaEndpoint().isEmpty() ? 0 : 7;
+    }
+
+    private static MetadataRecord configsChanged(dev.balsa.proto.internal.v1.ConfigsChanged message)
+            throws MetadataFormatException {
+        try {
+            var scope = new ConfigScope(ConfigScope.Type.valueOf(message.getType()), message.getName());
+            return new MetadataRecord.ConfigsChanged(scope, configs(message.getConfigsList()));
+        } catch (IllegalArgumentException e) {
+            throw new MetadataFormatException("the metadata log has options of the unknown type " + message.getType());
+        }
     }
 
     private static SortedMap<String, String> configs(List<TopicConfig> messages) {

@@ -5,6 +5,8 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The replica assignment of one partition.
@@ -69,6 +71,18 @@ public record PartitionImage(
     /** Returns the brokers of {@link #replicas}. */
     public List<Integer> currentBrokers() {
         return replicas.stream().map(ReplicaId::brokerId).toList();
+    }
+
+    /** Returns {@link #brokers}, and then those that a reassignment removes. */
+    public List<Integer> allBrokers() {
+        return Stream.concat(brokers().stream(), currentBrokers().stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Whether a reassignment adds or removes brokers. One that is cancelled, or only reorders them, does not. */
+    public boolean changesBrokers() {
+        return isReassigning() && !Set.copyOf(target).equals(Set.copyOf(currentBrokers()));
     }
 
     public boolean isReassigning() {

@@ -6,12 +6,14 @@ import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AclPermission;
 import dev.balsa.broker.security.access.PatternType;
 import dev.balsa.broker.security.access.Quota;
+import dev.balsa.broker.security.access.QuotaEntity;
 import dev.balsa.broker.security.access.ResourceType;
 import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.proto.internal.v1.SecurityChanged;
+import java.util.Optional;
 
 /** Converts users, ACLs and quotas to and from their metadata record. */
 final class SecurityRecordCodec {
@@ -35,13 +37,22 @@ final class SecurityRecordCodec {
                         .setPatternType(acl.pattern().name())
                         .setOperation(acl.operation().name())
                         .setPermission(acl.permission().name());
+            case Quota quota when !quota.isPrincipalRates() -> message.setEntityQuota(encode(quota));
             case Quota quota ->
                 message.getQuotaBuilder()
-                        .setPrincipal(quota.principal())
-                        .setProduceBytesPerSecond(quota.produceBytesPerSecond())
-                        .setFetchBytesPerSecond(quota.fetchBytesPerSecond());
+                        .setPrincipal(quota.entity().principal().orElseThrow())
+                        .setProduceBytesPerSecond(quota.bytesPerSecond(Quota.Direction.PRODUCE))
+                        .setFetchBytesPerSecond(quota.bytesPerSecond(Quota.Direction.FETCH));
             case SecurityEntry.Bootstrapped(String userName) -> message.setBootstrapped(userName);
         }
+        return message.build();
+    }
+
+    private static SecurityChanged.EntityQuota encode(Quota quota) {
+        var message = SecurityChanged.EntityQuota.newBuilder().putAllValues(quota.values());
+        Optional.ofNullable(quota.entity().user()).ifPresent(message::setUser);
+        Optional.ofNullable(quota.entity().clientId()).ifPresent(message::setClientId);
+        Optional.ofNullable(quota.entity().ip()).ifPresent(message::setIp);
         return message.build();
     }
 
@@ -70,13 +81,14 @@ final class SecurityRecordCodec {
                             message.getQuota().getPrincipal(),
                             message.getQuota().getProduceBytesPerSecond(),
                             message.getQuota().getFetchBytesPerSecond());
+                case ENTITY_QUOTA -> quota(message.getEntityQuota());
                 case BOOTSTRAPPED -> new SecurityEntry.Bootstrapped(message.getBootstrapped());
                 case ENTRY_NOT_SET ->
                     throw new MetadataFormatException(
                             "the metadata log contains an unknown security record; run a newer version");
             };
             return new MetadataRecord.SecurityChanged(entry, message.getRemoved());
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
             throw new MetadataFormatException(
                     "a security record has an unknown value (" + e.getMessage() + "); run a newer version");
         }
@@ -89,6 +101,15 @@ final class SecurityRecordCodec {
                 message.getIterations(),
                 message.getStoredKey().toByteArray(),
                 message.getServerKey().toByteArray());
+    }
+
+    private static Quota quota(SecurityChanged.EntityQuota message) {
+        return new Quota(
+                new QuotaEntity(
+                        message.hasUser() ? message.getUser() : null,
+                        message.hasClientId() ? message.getClientId() : null,
+                        message.hasIp() ? message.getIp() : null),
+                message.getValuesMap());
     }
 
     private static Acl acl(SecurityChanged.Rule message) {

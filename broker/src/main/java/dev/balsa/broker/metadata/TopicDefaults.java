@@ -1,62 +1,152 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.config.TopicOption;
+import dev.balsa.broker.config.ValueType;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
- * Default values of topic options.
+ * The defaults of topic options, as one broker applies them. Immutable.
  *
- * @param segmentBytes the broker's {@code segment.bytes}
- * @param maxMessageBytes the broker's {@code message.max.bytes}; the other defaults are fixed
+ * <p>One broker's configuration must not delete records that the others would keep. So if brokers disagree about an
+ * option that removes records, the value that keeps the most applies.
  */
-public record TopicDefaults(long segmentBytes, int maxMessageBytes) {
-    private static final long HOUR_MS = 60 * 60 * 1000;
-    private static final long WEEK_MS = 7 * 24 * HOUR_MS;
-    private static final long UNLIMITED = -1;
+public final class TopicDefaults {
+    private static final List<TopicOption> DESTRUCTIVE = List.of(
+            TopicOption.RETENTION_MS,
+            TopicOption.RETENTION_BYTES,
+            TopicOption.CLEANUP_POLICY,
+            TopicOption.DELETE_RETENTION_MS,
+            TopicOption.MIN_COMPACTION_LAG_MS);
 
-    /** @param configs the topic's validated configuration */
-    public long valueOf(TopicOption option, Map<String, String> configs) {
-        String text = configs.get(option.key());
-        return text == null ? valueOf(option) : option.parse(text);
-    }
+    /** @param settings the broker options behind the value, in order of precedence */
+    public record Value(String text, List<OptionSetting> settings) {}
 
-    /** @param configs the topic's validated configuration */
-    @SuppressWarnings("EnumOrdinal") // The option lists its choices in the order of the enum.
-    public TimestampType timestampType(Map<String, String> configs) {
-        return TimestampType.values()[(int) valueOf(TopicOption.MESSAGE_TIMESTAMP_TYPE, configs)];
-    }
+    private final Map<TopicOption, Value> values = new EnumMap<>(TopicOption.class);
+    private final List<String> conflicts = new ArrayList<>();
 
-    /** @param configs the topic's validated configuration */
-    public CleanupPolicy cleanupPolicy(Map<String, String> configs) {
-        return CleanupPolicy.ofCode(valueOf(TopicOption.CLEANUP_POLICY, configs));
-    }
-
-    /** Returns the defaults of the options that the topic does not set. */
-    public SortedMap<String, String> defaultsFor(Map<String, String> configs) {
-        SortedMap<String, String> unset = new TreeMap<>();
+    /** @param files by broker id; the first broker decides the options that remove no records */
+    private TopicDefaults(MetadataImage image, SequencedMap<Integer, Map<String, String>> files) {
+        Map.Entry<Integer, Map<String, String>> first = files.isEmpty() ? Map.entry(-1, Map.of()) : files.firstEntry();
         for (TopicOption option : TopicOption.values()) {
-            if (!configs.containsKey(option.key())) {
-                unset.put(option.key(), option.format(valueOf(option)));
+            values.put(option, ofBroker(image, first.getKey(), first.getValue(), option));
+        }
+        for (TopicOption option : DESTRUCTIVE) {
+            Map<String, SortedSet<Integer>> brokersByValue = new TreeMap<>();
+            files.forEach((id, file) -> {
+                Value value = ofBroker(image, id, file, option);
+                brokersByValue
+                        .computeIfAbsent(value.text(), _ -> new TreeSet<>())
+                        .add(id);
+                values.merge(option, value, (one, other) -> safer(option, one, other));
+            });
+            if (brokersByValue.size() > 1) {
+                conflicts.add(option.brokerKey() + " is "
+                        + brokersByValue.entrySet().stream()
+                                .map(value -> "'" + value.getKey() + "' on brokers " + value.getValue())
+                                .collect(Collectors.joining(" and ")));
             }
         }
-        return unset;
     }
 
-    @SuppressWarnings("EnumOrdinal") // The option lists its choices in the order of the enum.
-    private long valueOf(TopicOption option) {
-        return switch (option) {
-            case RETENTION_MS, SEGMENT_MS -> WEEK_MS;
-            case RETENTION_BYTES -> UNLIMITED;
-            case SEGMENT_BYTES -> segmentBytes;
-            case MAX_MESSAGE_BYTES -> maxMessageBytes;
-            case MESSAGE_TIMESTAMP_TYPE -> TimestampType.CREATE_TIME.ordinal();
-            case MESSAGE_TIMESTAMP_AFTER_MAX_MS -> HOUR_MS;
-            case CLEANUP_POLICY -> CleanupPolicy.DEFAULT.code();
-            case DELETE_RETENTION_MS -> 24 * HOUR_MS;
-            case MIN_COMPACTION_LAG_MS -> 0;
-            case MAX_COMPACTION_LAG_MS -> Long.MAX_VALUE;
-            case MIN_CLEANABLE_DIRTY_RATIO -> TopicOption.RATIO_SCALE / 2;
-        };
+    /** Returns the defaults of the registered brokers. */
+    public static TopicDefaults of(MetadataImage image) {
+        return new TopicDefaults(image, files(image));
+    }
+
+    /** @param file the topic defaults in this broker's configuration, which it may not have registered yet */
+    public static TopicDefaults of(MetadataImage image, int brokerId, Map<String, String> file) {
+        SequencedMap<Integer, Map<String, String>> files = files(image);
+        files.putFirst(brokerId, file);
+        return new TopicDefaults(image, files);
+    }
+
+    private static SequencedMap<Integer, Map<String, String>> files(MetadataImage image) {
+        SequencedMap<Integer, Map<String, String>> files = new LinkedHashMap<>();
+        image.brokers().values().stream()
+                .filter(broker -> !broker.controllerOnly())
+                .forEach(broker -> files.put(broker.id(), broker.topicDefaults()));
+        return files;
+    }
+
+    /** Returns the default that one broker's options ask for. */
+    public static Value ofBroker(MetadataImage image, int brokerId, Map<String, String> file, TopicOption option) {
+        if (option.brokerKey().isEmpty()) {
+            return new Value(option.defaultText(), List.of());
+        }
+        List<OptionSetting> settings = new ArrayList<>(OptionSetting.ofBroker(image, brokerId, file, option.brokerKey())
+                .toList());
+        String text = settings.isEmpty() ? null : settings.getFirst().value();
+        for (DynamicOptions.Alias alias : DynamicOptions.ALIASES) {
+            String value = file.get(alias.name());
+            if (alias.option() == option && value != null) {
+                settings.add(new OptionSetting(alias.name(), value, OptionSetting.Source.FILE));
+                text = Objects.requireNonNullElse(text, alias.convert(value));
+            }
+        }
+        settings.add(new OptionSetting(option.brokerKey(), option.defaultText(), OptionSetting.Source.DEFAULT));
+        return new Value(Objects.requireNonNullElse(text, option.defaultText()), List.copyOf(settings));
+    }
+
+    private static Value safer(TopicOption option, Value one, Value other) {
+        if (option == TopicOption.CLEANUP_POLICY) {
+            List<String> common = new ArrayList<>(ValueType.elements(one.text()));
+            common.retainAll(ValueType.elements(other.text()));
+            return new Value(String.join(",", common), one.settings());
+        }
+        // A negative value means no limit.
+        return Long.compareUnsigned(Long.parseLong(one.text()), Long.parseLong(other.text())) >= 0 ? one : other;
+    }
+
+    /** Describes each option that removes records and differs between brokers. */
+    public List<String> conflicts() {
+        return List.copyOf(conflicts);
+    }
+
+    public Value get(TopicOption option) {
+        return Objects.requireNonNull(values.get(option));
+    }
+
+    /** @param configs the topic's validated options, here and below */
+    public String textOf(TopicOption option, Map<String, String> configs) {
+        return configs.getOrDefault(option.key(), get(option).text());
+    }
+
+    /** Returns the value of an option that is a whole number. */
+    public long valueOf(TopicOption option, Map<String, String> configs) {
+        return Long.parseLong(textOf(option, configs));
+    }
+
+    public TimestampType timestampType(Map<String, String> configs) {
+        return textOf(TopicOption.MESSAGE_TIMESTAMP_TYPE, configs).equals("LogAppendTime")
+                ? TimestampType.LOG_APPEND_TIME
+                : TimestampType.CREATE_TIME;
+    }
+
+    public CleanupPolicy cleanupPolicy(Map<String, String> configs) {
+        String policy = textOf(TopicOption.CLEANUP_POLICY, configs);
+        return new CleanupPolicy(policy.contains("delete"), policy.contains("compact"));
+    }
+
+    /** Returns the defaults of the options that have an effect and that the topic does not set. */
+    public SortedMap<String, String> defaultsFor(Map<String, String> configs) {
+        SortedMap<String, String> unset = new TreeMap<>();
+        values.forEach((option, value) -> {
+            if (option.definition().hasEffect() && !configs.containsKey(option.key())) {
+                unset.put(option.key(), value.text());
+            }
+        });
+        return unset;
     }
 }

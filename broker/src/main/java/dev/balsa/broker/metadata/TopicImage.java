@@ -42,7 +42,7 @@ public record TopicImage(
         return new TopicImage(name, id, replicationFactor, configs, updated);
     }
 
-    TopicImage withConfigs(SortedMap<String, String> newConfigs) {
+    public TopicImage withConfigs(SortedMap<String, String> newConfigs) {
         return new TopicImage(name, id, replicationFactor, newConfigs, partitions);
     }
 

@@ -3,6 +3,7 @@ package dev.balsa.broker.metadata;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
+import java.util.Set;
 
 /**
  * Validates topic names by Kafka's rule: 1 to 249 of {@code a-z A-Z 0-9 . _ -}, and neither {@code .} nor {@code ..}.
@@ -10,8 +11,7 @@ import dev.balsa.common.error.ErrorReason;
 public final class TopicName {
     public static final int MAX_LENGTH = 249;
 
-    /** Reserved for internal topics. */
-    public static final String INTERNAL_PREFIX = "__";
+    public static final Set<String> INTERNAL = Set.of("__metadata", "__groups", "__transactions");
 
     private static final int MAX_ECHOED_CHARS = 40;
 
@@ -47,13 +47,15 @@ public final class TopicName {
     public static void checkForUsers(String name) throws FailureException {
         check(name);
         if (isInternal(name)) {
-            throw invalid("topic name " + quoted(name) + " begins with " + INTERNAL_PREFIX
-                    + ", which is reserved for internal topics");
+            throw Failure.of(
+                            ErrorReason.INVALID_NAME,
+                            "topic name " + quoted(name) + " is reserved for an internal topic; use another name")
+                    .toException();
         }
     }
 
     public static boolean isInternal(String name) {
-        return name.startsWith(INTERNAL_PREFIX);
+        return INTERNAL.contains(name);
     }
 
     /** Whether the names differ only in {@code .} and {@code _}, and so collide in metric names. */

@@ -4,6 +4,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.TransferFailure;
@@ -46,7 +47,7 @@ final class LeadershipTransfers {
                                     .toList()));
             return;
         }
-        group.transfer(target, new TransferCallback() {
+        group.transfer(target, CampaignReason.OPERATOR, new TransferCallback() {
             @Override
             public void onTransferred(int term) {
                 done.accept(term);

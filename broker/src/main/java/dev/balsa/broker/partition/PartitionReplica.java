@@ -25,6 +25,7 @@ import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.partition.produce.WriteQueue;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.OpenTransaction;
+import dev.balsa.broker.partition.producerstate.ProducerListing;
 import dev.balsa.broker.partition.producerstate.ProducerSnapshots;
 import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
@@ -37,6 +38,7 @@ import dev.balsa.broker.replication.retention.SegmentPin;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
@@ -56,6 +58,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
@@ -128,6 +131,9 @@ public final class PartitionReplica implements TransactionParticipant {
                 settings,
                 dependencies.clock(),
                 reads::startOffset,
+                reads::highWatermark,
+                (deadlineNanos, found, failed) ->
+                        reads.awaitBarrier(deadlineNanos, () -> found.accept(reads.highWatermark()), failed),
                 budgets,
                 abortedMemory);
         this.saver = new ProducerStateSaver(
@@ -195,7 +201,7 @@ public final class PartitionReplica implements TransactionParticipant {
 
     /** Appends a batch and responds once it reaches the requested acks level. */
     public void produce(ProduceWrite write) {
-        if (!group.offer(write.batch().sizeBytes(), () -> produces.submit(write))) {
+        if (!group.offer(write.batch().queuedBytes(), () -> produces.submit(write))) {
             // Fail in order: an earlier queued write with the resume flag would otherwise clear this failure.
             reject(
                     write.pipeline(),
@@ -223,8 +229,24 @@ public final class PartitionReplica implements TransactionParticipant {
     }
 
     /**
+     * Lists the producers with an open transaction, and up to {@code maxIdle} others.
+     *
+     * @param allowsFollower if false, it fails unless this replica may serve reads
+     */
+    public CompletableFuture<ProducerListing.Listed> listProducers(int maxIdle, boolean allowsFollower) {
+        CompletableFuture<ProducerListing.Listed> listed = new CompletableFuture<>();
+        group.execute(() -> reads.listProducers(
+                dependencies.producerStates(),
+                maxIdle,
+                allowsFollower,
+                listed::complete,
+                failure -> listed.completeExceptionally(failure.toException())));
+        return listed;
+    }
+
+    /**
      * Aborts an open transaction in this partition alone, and fences its epoch here. This tears a transaction that its
-     * coordinator commits, so use it only for one that no coordinator knows. Has no effect if it has ended meanwhile.
+     * coordinator commits, so use it only for one that can no longer commit. Has no effect if it has ended meanwhile.
      *
      * @return as {@link #writeMarker}
      */
@@ -235,14 +257,22 @@ public final class PartitionReplica implements TransactionParticipant {
 
     /** Reads committed records without waiting for new ones. */
     public void read(ReadRequest request) {
-        group.execute(() -> reads.read(request));
+        group.execute(() -> {
+            group.onClientWaiting();
+            reads.read(request);
+        });
     }
 
     /** Notifies the waiter when the offset at which reads stop exceeds {@code beyondOffset}. */
     public void awaitCommit(CommitWaiter waiter, long beyondOffset, Isolation isolation) {
+        awaitCommit(waiter, beyondOffset, isolation, /* allowsFollower= */ false);
+    }
+
+    /** @param allowsFollower also wait on a follower, until that follower may no longer serve reads. */
+    public void awaitCommit(CommitWaiter waiter, long beyondOffset, Isolation isolation, boolean allowsFollower) {
         group.execute(() -> {
             group.onClientWaiting();
-            reads.awaitCommit(waiter, beyondOffset, isolation);
+            reads.awaitCommit(waiter, beyondOffset, isolation, allowsFollower);
         });
     }
 
@@ -293,6 +323,17 @@ public final class PartitionReplica implements TransactionParticipant {
     public void offsetForTimestamp(
             long timestampMs, Isolation isolation, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
         group.execute(() -> reads.offsetForTimestamp(timestampMs, isolation, found, failed));
+    }
+
+    /** Finds the first record with the largest timestamp. */
+    public void offsetOfMaxTimestamp(
+            Isolation isolation, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
+        group.execute(() -> reads.offsetOfMaxTimestamp(isolation, found, failed));
+    }
+
+    /** Reports the log start offset and its {@linkplain ReadPath#startEpoch leader epoch}. */
+    public void logStart(BiConsumer<Long, Integer> found, Consumer<Failure> failed) {
+        bounds(bounds -> found.accept(bounds.logStartOffset(), reads.startEpoch()), failed);
     }
 
     /** As {@link PartitionLog#releaseBefore}. */
@@ -379,13 +420,14 @@ public final class PartitionReplica implements TransactionParticipant {
             }
             publish();
             compaction.onMembersChanged();
-            log.setServesReaders(leadership.isLeader());
+            reads.onRoleChanged();
             dependencies
                     .leadership()
                     .onLeaderChange(
                             group.id(),
                             leadership.term(),
-                            leadership.isLeader() ? self.brokerId() : leadership.leaderId());
+                            leadership.isLeader() ? self.brokerId() : leadership.leaderId(),
+                            status.campaignReason());
         }
 
         @Override
@@ -455,6 +497,10 @@ public final class PartitionReplica implements TransactionParticipant {
             // The cleaner frees this memory without a commit, and none may follow while transactions are rejected.
             updateAbortedMemory();
             produces.tick(nowNanos);
+            if (reads.skipStalledEntries(nowNanos, produces.acknowledgedIndex()) && control.isIdle()) {
+                // A full follower uses its reserve for the records that precede a control entry.
+                control.append(EntryKind.NOOP, new byte[0]);
+            }
             reads.tick(nowNanos);
             if (!leadership.isHalted()) {
                 saver.tick(nowNanos, settings);
@@ -462,6 +508,11 @@ public final class PartitionReplica implements TransactionParticipant {
                 retention.tick(nowNanos);
                 pin.tick(nowNanos);
             }
+        }
+
+        @Override
+        public boolean hasWaitingClients() {
+            return !reads.isIdle();
         }
 
         @Override
@@ -477,7 +528,10 @@ public final class PartitionReplica implements TransactionParticipant {
             }
             boolean isSettled = reassignment.isSettled() && retention.isSettled() && pin.isSettled();
             long pollNanos = Math.min(retention.sleepNanos(nowNanos), isSettled ? Long.MAX_VALUE : SETTLE_NANOS);
-            return new NextTick(Math.min(readNanos, pollNanos), reads.isIdle());
+            // The cleaner makes segments and aborted ranges obsolete without an event.
+            boolean isPolled =
+                    saver.hasUnsavedChanges() || producers.compaction().isCompacted();
+            return new NextTick(Math.min(readNanos, pollNanos), reads.isIdle(), isPolled);
         }
 
         @Override
@@ -489,7 +543,9 @@ public final class PartitionReplica implements TransactionParticipant {
             control.onHalt();
             compaction.onHalt();
             publish();
-            dependencies.leadership().onLeaderChange(group.id(), leadership.term(), leadership.leaderId());
+            dependencies
+                    .leadership()
+                    .onLeaderChange(group.id(), leadership.term(), leadership.leaderId(), CampaignReason.UNKNOWN);
         }
 
         private void endLeadership() {

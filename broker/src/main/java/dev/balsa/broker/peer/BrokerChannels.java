@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Channels to one of the listeners of the other brokers. Thread-safe and non-blocking. */
 public interface BrokerChannels {
-    int MAX_RESPONSE_BYTES = 64 << 20;
+    /** Holds the largest entry. */
+    int MAX_RESPONSE_BYTES = 96 << 20;
+
     long UNKNOWN_ADDRESS_RETRY_MS = 200;
     /** Returns a shared channel, or null if the broker's endpoint is unknown. */
     @Nullable

@@ -40,6 +40,10 @@ public final class CallerVerification implements ServerInterceptor {
         return MetadataUtils.newAttachHeadersInterceptor(headers);
     }
 
+    public static boolean namesCaller(Metadata headers) {
+        return headers.containsKey(NODE_ID);
+    }
+
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {

@@ -76,6 +76,7 @@ public final class ControllerClient implements ControllerLink {
                 .setMinFeatureLevel(registration.features().min())
                 .setMaxFeatureLevel(registration.features().max())
                 .setKafkaEndpoint(registration.kafkaEndpoint())
+                .putAllTopicDefaults(registration.topicDefaults())
                 .build();
         return call(
                         () -> local.register(request, TIMEOUT_NANOS),

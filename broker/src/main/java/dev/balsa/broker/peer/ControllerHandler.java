@@ -218,7 +218,8 @@ public final class ControllerHandler {
                     new FeatureRange(request.getMinFeatureLevel(), request.getMaxFeatureLevel()),
                     request.getKafkaEndpoint().isEmpty()
                             ? ""
-                            : Endpoint.parse(request.getKafkaEndpoint()).toString());
+                            : Endpoint.parse(request.getKafkaEndpoint()).toString(),
+                    request.getTopicDefaultsMap());
         } catch (IllegalArgumentException e) {
             throw Failure.of(ErrorReason.INVALID_REQUEST, "invalid registration: " + e.getMessage())
                     .toException();

@@ -117,6 +117,7 @@ public record FetchClient(String clusterId, BrokerChannels channels) {
             case EARLIEST -> message.setEarliest(true);
             case LATEST -> message.setLatest(true);
             case TIMESTAMP -> message.setTimestampMs(query.timestampMs());
+            case MAX_TIMESTAMP -> message.setMaxTimestamp(true);
             case UNSPECIFIED -> message;
         };
     }
@@ -129,6 +130,7 @@ public record FetchClient(String clusterId, BrokerChannels channels) {
                 ? Optional.of(
                         new TimestampMatch(message.getOffset(), message.getTimestampMs(), message.getLeaderEpoch()))
                 : Optional.empty();
-        return new Result.Ok<>(new FetchApi.FoundOffset(message.getOffset(), match));
+        return new Result.Ok<>(new FetchApi.FoundOffset(
+                message.getOffset(), message.hasLeaderEpoch() ? message.getLeaderEpoch() : -1, match));
     }
 }

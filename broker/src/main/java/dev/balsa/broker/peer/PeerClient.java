@@ -5,17 +5,24 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.api.group.Peers;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.internal.v1.GetPositionsRequest;
 import dev.balsa.proto.internal.v1.Position;
 import dev.balsa.proto.internal.v1.PositionQuery;
 import dev.balsa.proto.internal.v1.PositionServiceGrpc;
+import dev.balsa.proto.v1.ClusterServiceGrpc;
+import dev.balsa.proto.v1.GetActivityRequest;
+import dev.balsa.proto.v1.GetActivityResponse;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.ListGroupsResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
+import dev.balsa.proto.v1.PartitionServiceGrpc;
+import dev.balsa.proto.v1.TransferLeadershipRequest;
+import dev.balsa.proto.v1.TransferLeadershipResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -70,5 +77,28 @@ public record PeerClient(BrokerChannels peers, BrokerChannels coordinators) impl
         return coordinators
                 .call(brokerId, MetadataServiceGrpc.getGetMetadataMethod(), request, timeoutNanos)
                 .thenApply(GetMetadataResponse::getMetadataVersion);
+    }
+
+    /** Asks a leader to transfer its leadership, and returns the new leader epoch. */
+    public CompletableFuture<Integer> transferLeadership(
+            RequestContext client, int leaderId, PartitionId partition, int toBroker, long timeoutNanos) {
+        TransferLeadershipRequest request = TransferLeadershipRequest.newBuilder()
+                .setTarget(CommonMessages.target(partition))
+                .setToBroker(toBroker)
+                .setNoForward(true)
+                .build();
+        return coordinators
+                .onBehalfOf(client)
+                .call(leaderId, PartitionServiceGrpc.getTransferLeadershipMethod(), request, timeoutNanos)
+                .thenApply(TransferLeadershipResponse::getLeaderEpoch);
+    }
+
+    @Override
+    public CompletableFuture<GetActivityResponse> activity(
+            RequestContext client, int brokerId, GetActivityRequest query, long timeoutNanos) {
+        GetActivityRequest request = query.toBuilder().setNoForward(true).build();
+        return coordinators
+                .onBehalfOf(client)
+                .call(brokerId, ClusterServiceGrpc.getGetActivityMethod(), request, timeoutNanos);
     }
 }

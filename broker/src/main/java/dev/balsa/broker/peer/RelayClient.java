@@ -10,18 +10,10 @@ import dev.balsa.proto.internal.v1.RelayServiceGrpc;
 import java.util.concurrent.CompletableFuture;
 
 /** Calls the {@link RelayService} of other brokers. */
-public record RelayClient(String clusterId, BrokerChannels channels, String protocol) implements Relay {
-    public RelayClient(String clusterId, BrokerChannels channels) {
-        this(clusterId, channels, "");
-    }
-
+public record RelayClient(String clusterId, BrokerChannels channels) implements Relay {
     @Override
-    public Relay forProtocol(String other) {
-        return new RelayClient(clusterId, channels, other);
-    }
-
-    @Override
-    public CompletableFuture<byte[]> send(RequestContext context, int brokerId, byte[] request, long timeoutNanos) {
+    public CompletableFuture<byte[]> send(
+            RequestContext context, int brokerId, String protocol, byte[] request, long timeoutNanos) {
         RelayRequest message = RelayRequest.newBuilder()
                 .setClusterId(clusterId)
                 .setProtocol(protocol)

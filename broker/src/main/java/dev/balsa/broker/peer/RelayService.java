@@ -64,10 +64,15 @@ public final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
                 return handler;
             }
         }
-        String module = protocol.isEmpty() ? "console" : protocol;
+        if (protocol.isEmpty()) {
+            throw Failure.of(
+                            ErrorReason.UNSUPPORTED_VERSION,
+                            "this console is of an older release; open that of an upgraded broker")
+                    .toException();
+        }
         throw Failure.of(
                         ErrorReason.UNSUPPORTED_VERSION,
-                        "the " + module + " module is not installed; add the balsa-" + module
+                        "the " + protocol + " module is not installed; add the balsa-" + protocol
                                 + " jar to this broker's lib directory")
                 .toException();
     }

@@ -26,7 +26,6 @@ import java.util.concurrent.TimeUnit;
 /** Fetches entries from another broker and verifies their checksums and indexes. Blocking. */
 public final class RepairClient implements EntrySource {
     private static final long TIMEOUT_MS = 5_000;
-    private static final int MAX_RESPONSE_BYTES = EntryFrame.MAX_FRAME_BYTES + (1 << 20);
 
     private final String clusterId;
     private final BrokerChannels channels;
@@ -52,7 +51,7 @@ public final class RepairClient implements EntrySource {
         try {
             response = RepairServiceGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                    .withMaxInboundMessageSize(MAX_RESPONSE_BYTES)
+                    .withMaxInboundMessageSize(BrokerChannels.MAX_RESPONSE_BYTES)
                     .readEntries(request);
         } catch (StatusRuntimeException e) {
             throw new IOException(e.getStatus().getCode() + ": " + e.getStatus().getDescription(), e);

@@ -57,6 +57,7 @@ final class ReportMessages {
                 .setHighWatermark(replica.highWatermark())
                 .setVoter(replica.voter())
                 .setVoters(replica.voters())
+                .setSizeBytes(replica.sizeBytes())
                 .setWaiting(replica.waiting());
         if (replica.haltReason() != null) {
             wire.setHaltReason(replica.haltReason());
@@ -126,7 +127,8 @@ final class ReportMessages {
                 wire.hasVoters() ? wire.getVoters() : BrokerReport.UNKNOWN,
                 wire.getWaiting(),
                 wire.hasHaltReason() ? wire.getHaltReason() : null,
-                wire.getProgressList().stream().map(ReportMessages::decode).toList());
+                wire.getProgressList().stream().map(ReportMessages::decode).toList(),
+                wire.hasSizeBytes() ? wire.getSizeBytes() : BrokerReport.UNKNOWN);
     }
 
     private static BrokerReport.Progress decode(GetReportResponse.Progress wire) {

@@ -10,6 +10,8 @@ import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.broker.peer.protocol.TransactionMessages;
+import dev.balsa.proto.internal.v1.AbortUnfinishedRequest;
+import dev.balsa.proto.internal.v1.AbortUnfinishedResponse;
 import dev.balsa.proto.internal.v1.FindUnfinishedRequest;
 import dev.balsa.proto.internal.v1.MarkerResult;
 import dev.balsa.proto.internal.v1.MarkerWrite;
@@ -92,8 +94,21 @@ public record TransactionClient(String clusterId, BrokerChannels peers, BrokerCh
                         response.getCoveredPartitionsList()));
     }
 
+    @Override
+    public CompletableFuture<Boolean> abortUnfinished(
+            int brokerId, String transactionalId, long transactionNumber, long timeoutNanos) {
+        AbortUnfinishedRequest request = AbortUnfinishedRequest.newBuilder()
+                .setClusterId(clusterId)
+                .setTransactionalId(transactionalId)
+                .setTransactionNumber(transactionNumber)
+                .build();
+        return peers.call(brokerId, TransactionPeerServiceGrpc.getAbortUnfinishedMethod(), request, timeoutNanos)
+                .thenApply(AbortUnfinishedResponse::getAborted);
+    }
+
     private static UnfinishedTransactions.Unfinished unfinished(UnfinishedTransaction message) {
         return new UnfinishedTransactions.Unfinished(
+                message.getTransactionalId(),
                 new ProducerEpoch(message.getProducerId(), (short) message.getProducerEpoch()),
                 message.getTransactionNumber());
     }

@@ -11,6 +11,8 @@ import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.peer.protocol.TransactionMessages;
 import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.proto.internal.v1.AbortUnfinishedRequest;
+import dev.balsa.proto.internal.v1.AbortUnfinishedResponse;
 import dev.balsa.proto.internal.v1.FindUnfinishedRequest;
 import dev.balsa.proto.internal.v1.FindUnfinishedResponse;
 import dev.balsa.proto.internal.v1.MarkerResult;
@@ -90,11 +92,24 @@ public final class TransactionPeerService extends TransactionPeerServiceGrpc.Tra
         }));
     }
 
+    @Override
+    public void abortUnfinished(AbortUnfinishedRequest request, StreamObserver<AbortUnfinishedResponse> observer) {
+        UnaryCalls.respond(observer, Futures.attempt(() -> {
+            identity.checkCluster(request.getClusterId());
+            return unfinished
+                    .abortLocally(request.getTransactionalId(), request.getTransactionNumber())
+                    .thenApply(aborted -> AbortUnfinishedResponse.newBuilder()
+                            .setAborted(aborted)
+                            .build());
+        }));
+    }
+
     private static FindUnfinishedResponse response(UnfinishedTransactions.Found found) {
         FindUnfinishedResponse.Builder response =
                 FindUnfinishedResponse.newBuilder().addAllCoveredPartitions(found.coveredPartitions());
         for (UnfinishedTransactions.Unfinished transaction : found.transactions()) {
             response.addTransactions(UnfinishedTransaction.newBuilder()
+                    .setTransactionalId(transaction.transactionalId())
                     .setProducerId(transaction.producer().producerId())
                     .setProducerEpoch(transaction.producer().epoch())
                     .setTransactionNumber(transaction.transactionNumber()));

@@ -27,16 +27,26 @@ public final class BrokerSecurity implements AutoCloseable {
 
     private final @Nullable BrokerTls tls;
     private final Authenticator authenticator;
+    private final WrongPortLog wrongPorts;
     private final List<ExecutorService> threads;
 
-    private BrokerSecurity(@Nullable BrokerTls tls, Authenticator authenticator, List<ExecutorService> threads) {
+    private BrokerSecurity(
+            @Nullable BrokerTls tls,
+            Authenticator authenticator,
+            WrongPortLog wrongPorts,
+            List<ExecutorService> threads) {
         this.tls = tls;
         this.authenticator = authenticator;
+        this.wrongPorts = wrongPorts;
         this.threads = threads;
     }
 
     /** Plaintext, and every client is anonymous. */
     public static BrokerSecurity none() {
+        return plaintext(WrongPortLog.silent());
+    }
+
+    private static BrokerSecurity plaintext(WrongPortLog wrongPorts) {
         Authenticator anonymous = new Authenticator(
                 new SecuritySettings(null, Set.of(AuthenticationMethod.ANONYMOUS), null),
                 null,
@@ -44,15 +54,16 @@ public final class BrokerSecurity implements AutoCloseable {
                 new LoginThrottle(() -> 0),
                 new Authenticator.Workers(Runnable::run, Runnable::run),
                 InstantSource.fixed(Instant.EPOCH));
-        return new BrokerSecurity(null, anonymous, List.of());
+        return new BrokerSecurity(null, anonymous, wrongPorts, List.of());
     }
 
     /** @throws IOException if the PEM files are unusable */
-    public static BrokerSecurity start(SecuritySettings settings, UserDirectory users, Dependencies dependencies)
+    public static BrokerSecurity start(
+            SecuritySettings settings, UserDirectory users, WrongPortLog wrongPorts, Dependencies dependencies)
             throws IOException {
         SecuritySettings.Tls files = settings.tls();
         if (files == null) {
-            return none();
+            return plaintext(wrongPorts);
         }
         BrokerTls tls = new BrokerTls(files, settings.methods(), dependencies.wallClock());
         ScheduledExecutorService timer = dependencies.timers().apply("balsa-tls");
@@ -67,7 +78,7 @@ public final class BrokerSecurity implements AutoCloseable {
                 dependencies.wallClock());
         int intervalMs = files.reloadIntervalMs();
         var _ = timer.scheduleWithFixedDelay(tls::reload, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
-        return new BrokerSecurity(tls, authenticator, List.of(timer, passwords, tokens));
+        return new BrokerSecurity(tls, authenticator, wrongPorts, List.of(timer, passwords, tokens));
     }
 
     /** Returns null if the listeners use plaintext. */
@@ -77,6 +88,10 @@ public final class BrokerSecurity implements AutoCloseable {
 
     public Authenticator authenticator() {
         return authenticator;
+    }
+
+    public WrongPortLog wrongPorts() {
+        return wrongPorts;
     }
 
     @Override

@@ -4,31 +4,56 @@ import dev.balsa.common.net.FrameAlignedAllocator;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettySslContextServerCredentials;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.net.InetSocketAddress;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the server settings that differ between plaintext and TLS. */
 public final class ListenerTransport {
     private ListenerTransport() {}
 
-    /** @param tls null for plaintext */
+    /**
+     * @param tls null for plaintext
+     * @param first creates the first handler of each connection
+     */
     public static NettyServerBuilder builder(
             InetSocketAddress address,
             @Nullable SslContext tls,
             ChannelFactory<? extends ServerChannel> listeners,
+            Supplier<ChannelHandler> first,
             int maxFramesPerRead) {
         return tls == null
                 ? NettyServerBuilder.forAddress(address, InsecureServerCredentials.create())
-                        .channelFactory(listeners)
+                        .channelFactory(prepending(first, listeners))
                         .withChildOption(
                                 ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.fromClients(maxFramesPerRead))
                 : NettyServerBuilder.forAddress(address, NettySslContextServerCredentials.create(tls))
-                        .channelFactory(PlaintextRejection.addTo(listeners))
+                        .channelFactory(prepending(first, prepending(PlaintextRejection::new, listeners)))
                         .withChildOption(
                                 ChannelOption.RECVBUF_ALLOCATOR, FrameAlignedAllocator.forTls(maxFramesPerRead));
+    }
+
+    /** Puts a handler first in the pipeline of every connection that the listeners accept. */
+    private static ChannelFactory<ServerChannel> prepending(
+            Supplier<ChannelHandler> handlers, ChannelFactory<? extends ServerChannel> listeners) {
+        return () -> {
+            ServerChannel listener = listeners.newChannel();
+            listener.pipeline().addLast(new ChannelInboundHandlerAdapter() {
+                @Override
+                public void channelRead(ChannelHandlerContext ctx, Object accepted) {
+                    ((Channel) accepted).pipeline().addFirst(handlers.get());
+                    ctx.fireChannelRead(accepted);
+                }
+            });
+            return listener;
+        };
     }
 }

@@ -2,11 +2,8 @@ package dev.balsa.broker.security;
 
 import dev.balsa.common.error.ErrorReason;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
-import io.grpc.netty.shaded.io.netty.channel.Channel;
-import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
-import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2HeadersFrame;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameCodecBuilder;
@@ -25,23 +22,6 @@ final class PlaintextRejection extends ChannelInboundHandlerAdapter {
     private static final byte PREFACE = 'P';
 
     private static final long LINGER_SECONDS = 5;
-
-    private PlaintextRejection() {}
-
-    /** Puts the handler first in the pipeline of every connection that the listeners accept. */
-    static ChannelFactory<ServerChannel> addTo(ChannelFactory<? extends ServerChannel> listeners) {
-        return () -> {
-            ServerChannel listener = listeners.newChannel();
-            listener.pipeline().addLast(new ChannelInboundHandlerAdapter() {
-                @Override
-                public void channelRead(ChannelHandlerContext ctx, Object accepted) {
-                    ((Channel) accepted).pipeline().addFirst(new PlaintextRejection());
-                    ctx.fireChannelRead(accepted);
-                }
-            });
-            return listener;
-        };
-    }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {

@@ -4,21 +4,27 @@ import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.Quotas;
-import dev.balsa.broker.api.admin.ActivityApi;
+import dev.balsa.broker.api.admin.ActivityHistory;
 import dev.balsa.broker.api.admin.AdminApi;
-import dev.balsa.broker.api.admin.BrokerStats;
 import dev.balsa.broker.api.admin.ClusterApi;
+import dev.balsa.broker.api.admin.ConfigApi;
+import dev.balsa.broker.api.admin.ElectionApi;
+import dev.balsa.broker.api.admin.HistoryApi;
 import dev.balsa.broker.api.admin.MaintenanceApi;
 import dev.balsa.broker.api.admin.MembershipApi;
 import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.broker.api.admin.MetadataPropagation;
+import dev.balsa.broker.api.admin.QuorumApi;
 import dev.balsa.broker.api.admin.SecurityApi;
 import dev.balsa.broker.api.fetch.FetchApi;
+import dev.balsa.broker.api.fetch.ReplicaSelector;
 import dev.balsa.broker.api.group.ClassicGroupApi;
 import dev.balsa.broker.api.group.GroupApi;
+import dev.balsa.broker.api.group.GroupFaultApi;
 import dev.balsa.broker.api.group.GroupRouter;
 import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.api.group.PartitionPositions;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.api.produce.ProduceApi;
@@ -31,6 +37,7 @@ import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.api.routing.TopicAutoCreator;
 import dev.balsa.broker.api.routing.TopicVisibility;
+import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TransactionRegistrar;
@@ -39,14 +46,13 @@ import dev.balsa.broker.peer.RelayClient;
 import dev.balsa.broker.security.access.AuditLog;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Supplier;
 
 /** Assembles the application layer on top of the state machines and the control plane. */
 record ApplicationLayer(
         BrokerApi api,
         ClientMemory memory,
         PartitionPositions positions,
+        ActivityHistory activity,
         TransactionLayer transactions,
         RequestObserver observer) {
     static ApplicationLayer of(
@@ -55,8 +61,7 @@ record ApplicationLayer(
             Replication replication,
             StateMachines machines,
             ControlPlane control,
-            RequestObserver observer,
-            Supplier<Optional<BrokerStats>> stats) {
+            RequestObserver observer) {
         BrokerSettings settings = context.settings();
         BrokerStorage storage = context.storage();
         BrokerThreads threads = context.threads();
@@ -75,6 +80,7 @@ record ApplicationLayer(
                 threads::runUnlessStopped);
         metadata.listen(access);
         var quotas = new Quotas(metadata, clock, threads::scheduleUnlessStopped);
+        Interception interception = context.faults().interception(metadata, threads::runUnlessStopped);
         var peers = new PeerClient(control.peerChannels, control.forwarding.groups());
         var visibility = new TopicVisibility(metadata, leaders, threads.control(), clock);
         var groupTopic = new InternalTopic(
@@ -90,7 +96,8 @@ record ApplicationLayer(
         var producerIds = new CheckedProducerIds(
                 new ProducerIdBlocks(control.controller, storage.self()),
                 context.identity().clusterId());
-        var transactions = TransactionLayer.of(context, metadata, machines, control, visibility, producerIds, access);
+        var transactions = TransactionLayer.of(
+                context, metadata, machines, control, visibility, partitions, producerIds, access, interception);
         TransactionRegistrar registrar = transactions.registrar();
         var validation = new WriteValidation(
                 producerIds, registrar, context.wallClock()::millis, clock, threads.validation(), observer);
@@ -99,41 +106,91 @@ record ApplicationLayer(
                 : TopicAutoCreation.DISABLED;
         var propagation =
                 new MetadataPropagation(brokerId, metadata, control.session::isAlive, peers, threads.control(), clock);
+        var admin = new AdminApi(
+                controller,
+                metadata,
+                partitions,
+                visibility,
+                propagation,
+                machines.topicDefaults,
+                replication::batchLimit,
+                access);
+        var fetch = new FetchApi(
+                partitions, clock, threads.responses(), access, quotas, interception, control.fetchSessions);
+        var offsets = new OffsetApi(
+                groups, machines.topics, positions, registrar, context.wallClock(), clock, access, interception);
+        var activity = new ActivityHistory(brokerId, clock);
+        var classicGroups = new ClassicGroupApi(groups, metadata, clock, access, interception);
+        var faults = context.faults().api(brokerId, access);
         var api = new BrokerApi(
                 context.identity(),
                 new ProduceApi(
-                        partitions, producerIds, validation, autoCreation, memory.produce(), clock, access, quotas),
-                new FetchApi(partitions, clock, threads.responses(), access, quotas),
-                new GroupApi(groups, machines.topics, peers, clock, access),
-                new ClassicGroupApi(groups, metadata, clock, access),
-                new OffsetApi(groups, machines.topics, positions, registrar, context.wallClock(), clock, access),
-                transactions.api(),
-                new MetadataApi(metadata, leaders, control.session::isAlive, autoCreation, access),
-                new AdminApi(
-                        controller,
-                        metadata,
                         partitions,
+                        producerIds,
+                        validation,
+                        autoCreation,
+                        memory.produce(),
+                        clock,
+                        access,
+                        quotas,
+                        interception,
+                        () -> metadata.image().featureLevel()),
+                fetch,
+                new SearchApi(metadata, partitions, fetch, access, threads.searches(), clock),
+                new ReplicaSelector(metadata::image, settings.selectsReplicasByRack()),
+                new GroupApi(groups, machines.topics, offsets, peers, clock, access, interception),
+                classicGroups,
+                offsets,
+                transactions.api(),
+                transactions.producers(),
+                new MetadataApi(metadata, leaders, control.session::isAlive, autoCreation, access, interception),
+                admin,
+                new ConfigApi(
+                        controller, metadata, propagation, machines.topicDefaults, settings.config(), brokerId, access),
+                new ElectionApi(
+                        controller,
+                        leaders,
                         visibility,
-                        propagation,
-                        settings.topicDefaults(),
-                        settings.partition().maxBatchBytes(),
+                        admin,
+                        peers::transferLeadership,
+                        threads.calls(),
+                        clock,
+                        access),
+                new QuorumApi(
+                        controller,
+                        control.controller::readMetadataVersion,
+                        replication.host,
+                        BrokerSettings.TICK_MS,
+                        context.wallClock(),
+                        access),
+                new HistoryApi(
+                        brokerId,
+                        settings.httpListener().isPresent() ? activity : null,
+                        replication.elections,
+                        metadata,
+                        peers,
+                        threads.calls(),
+                        context.wallClock(),
                         access),
                 new ClusterApi(
-                        context.identity().clusterId(),
+                        context.identity(),
+                        faults.isEnabled(),
                         control.health,
                         replication.host,
                         machines.replicas,
                         List.of(machines.coordinators, machines.transactions),
                         storage.logs(),
+                        context.dependencies().files(),
+                        threads.calls(),
                         access),
                 new MembershipApi(controller, control.health, threads.control(), threads.calls(), access),
-                new ActivityApi(replication.elections, metadata, stats, access),
-                context.faults().api(brokerId, access),
+                faults,
+                new GroupFaultApi(faults::authorize, groups, classicGroups, clock),
                 new SecurityApi(
                         controller, propagation, access, context.dependencies().ids(), threads.calls()),
                 access,
                 new RelayClient(context.identity().clusterId(), control.relayChannels),
                 new MaintenanceApi(controller, control.recovery, leaders, access));
-        return new ApplicationLayer(api, memory, positions, transactions, observer);
+        return new ApplicationLayer(api, memory, positions, activity, transactions, observer);
     }
 }

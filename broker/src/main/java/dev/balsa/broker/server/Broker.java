@@ -6,18 +6,19 @@ import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.cluster.health.LogStartPoller;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.http.BrokerAccess;
 import dev.balsa.broker.http.metrics.RequestMetrics;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
+import dev.balsa.broker.replication.leadership.InSyncAnnouncer;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
 public final class Broker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
     private static final long TICK_INTERVAL_MS = 50;
+    private static final long MAX_IDLE_TICK_INTERVAL_MS = 300;
     private static final long ORPHAN_SWEEP_INTERVAL_MS = 3_000;
     private static final long SAVE_TIME_INTERVAL_MS = 1_000;
     private static final long PRODUCER_EXPIRY_INTERVAL_MS = 1_000;
@@ -79,8 +81,7 @@ public final class Broker implements AutoCloseable {
                     replication,
                     machines,
                     control,
-                    requests == null ? RequestObserver.NONE : requests,
-                    () -> Optional.ofNullable(monitoring()).map(BrokerMonitoring::stats));
+                    requests == null ? RequestObserver.NONE : requests);
             api = layer.api();
             access = layer.api().access();
             listeners = new Listeners(context, node, replication, control, layer);
@@ -88,7 +89,12 @@ public final class Broker implements AutoCloseable {
                     ? null
                     : new BrokerMonitoring(
                             context,
-                            node.security().authenticator(),
+                            new BrokerAccess(
+                                    api,
+                                    layer.memory(),
+                                    node.security().authenticator(),
+                                    listeners.local,
+                                    control.httpCalls),
                             metadata,
                             replication,
                             machines,
@@ -153,8 +159,8 @@ public final class Broker implements AutoCloseable {
         return machines.controllerVoters();
     }
 
-    int quiescentReplicas() {
-        return replication.host.quiescentReplicas();
+    int awakeReplicas() {
+        return replication.host.awakeReplicas();
     }
 
     LeadershipTable leaderships() {
@@ -178,12 +184,13 @@ public final class Broker implements AutoCloseable {
                 context.settings().rack(),
                 context.settings().isControllerOnly(),
                 FeatureRange.SUPPORTED,
-                listeners.kafka.endpoint().map(Endpoint::toString).orElse(""));
+                listeners.kafka.endpoint().map(Endpoint::toString).orElse(""),
+                context.settings().config().topicDefaults());
     }
 
     private void schedulePeriodicTasks(ApplicationLayer layer, Membership membership) {
+        scheduleTick(context.faults().periodic(this::tick), 0);
         List<Future<?>> tasks = List.of(
-                schedule(0, TICK_INTERVAL_MS, context.faults().periodic(this::tick)),
                 schedule(
                         ORPHAN_SWEEP_INTERVAL_MS,
                         ORPHAN_SWEEP_INTERVAL_MS,
@@ -197,6 +204,10 @@ public final class Broker implements AutoCloseable {
                         LogStartPoller.INTERVAL.toMillis(),
                         LogStartPoller.INTERVAL.toMillis(),
                         control.logStarts::poll),
+                schedule(
+                        InSyncAnnouncer.INTERVAL_MS,
+                        InSyncAnnouncer.INTERVAL_MS,
+                        () -> replication.announceInSyncReplicas(metadata.image())),
                 schedule(STATE_FLUSH_INTERVAL_MS, STATE_FLUSH_INTERVAL_MS, machines.producers::flush),
                 schedule(
                         REQUESTED_FLUSH_INTERVAL_MS,
@@ -207,23 +218,58 @@ public final class Broker implements AutoCloseable {
     }
 
     private Future<?> schedule(long delayMs, long intervalMs, Runnable task) {
-        return context.threads().control().scheduleWithFixedDelay(task, delayMs, intervalMs, TimeUnit.MILLISECONDS);
+        return context.threads()
+                .control()
+                .scheduleWithFixedDelay(() -> runPeriodic(task), delayMs, intervalMs, TimeUnit.MILLISECONDS);
+    }
+
+    private void scheduleTick(Runnable tick, long delayMs) {
+        context.threads()
+                .scheduleUnlessStopped(
+                        () -> runPeriodic(() -> {
+                            if (!closed) {
+                                tick.run();
+                                long nextMs = nextTickMs();
+                                control.conditions.deferTick(nextMs - TICK_INTERVAL_MS);
+                                scheduleTick(tick, nextMs);
+                            }
+                        }),
+                        TimeUnit.MILLISECONDS.toNanos(delayMs));
+    }
+
+    /** While all replicas are quiescent, a tick only sends the heartbeat and looks for new problems. */
+    private long nextTickMs() {
+        // An observer of the metadata log never quiesces.
+        int observers = machines.controllerVoters().contains(context.storage().self()) ? 0 : 1;
+        boolean isIdle = replication.host.awakeReplicas() <= observers
+                && isReady()
+                && control.conditions.isIdle()
+                && machines.metadataBarrier.isIdle();
+        long sleepMs = isIdle ? TimeUnit.NANOSECONDS.toMillis(control.session.sleepNanos()) + 1 : 0;
+        return Math.clamp(sleepMs, TICK_INTERVAL_MS, MAX_IDLE_TICK_INTERVAL_MS);
     }
 
     private void tick() {
+        control.disk.poll();
+        control.conditions.tick();
+        control.session.tick();
+        machines.metadataBarrier.tick(control.controller::readMetadataVersion);
+        boolean ready = isReady();
+        if (ready) {
+            replication.elections.expectNewGroupsFrom(metadata.image().nextGroupId());
+        }
+        machines.tick(control.controller, ready);
+        listeners.tick(ready
+                && (monitoring == null
+                        || monitoring
+                                .watchdog
+                                .stalls(BrokerMonitoring.READINESS_STALL)
+                                .isEmpty()));
+    }
+
+    private void runPeriodic(Runnable task) {
         try {
-            control.disk.poll();
-            control.conditions.tick();
-            control.session.tick();
-            machines.metadataBarrier.tick(control.controller::readMetadataVersion);
-            boolean ready = isReady();
-            machines.tick(control.controller, ready);
-            listeners.tick(ready
-                    && (monitoring == null
-                            || monitoring
-                                    .watchdog
-                                    .stalls(BrokerMonitoring.READINESS_STALL)
-                                    .isEmpty()));
+            task.run();
         } catch (RuntimeException e) {
             // The executor would silently stop rescheduling the task. During shutdown, errors are expected.
             if (!closed) {

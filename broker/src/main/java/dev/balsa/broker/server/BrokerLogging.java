@@ -41,7 +41,7 @@ public final class BrokerLogging {
      * Moves the log from standard error to a rotating file, if the environment names one. This is not part of {@code
      * logback.xml}, since a command run in the same environment must not write to the broker's file.
      */
-    static void configure(Map<String, String> environment) throws ConfigException, IOException {
+    public static void configure(Map<String, String> environment) throws ConfigException, IOException {
         String format = environment.getOrDefault("BALSA_LOG_FORMAT", "text");
         if (!List.of("text", "json").contains(format)) {
             throw new ConfigException("BALSA_LOG_FORMAT is '" + format + "'; use text or json");

@@ -1,9 +1,10 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.admin.BrokerStats;
+import dev.balsa.broker.api.admin.ActivityHistory;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.http.BrokerAccess;
+import dev.balsa.broker.http.metrics.ActivitySampler;
 import dev.balsa.broker.http.metrics.CleanerMetrics;
 import dev.balsa.broker.http.metrics.ClientMetrics;
 import dev.balsa.broker.http.metrics.ClusterMetrics;
@@ -13,7 +14,6 @@ import dev.balsa.broker.http.metrics.GroupMetrics;
 import dev.balsa.broker.http.metrics.MetricSource;
 import dev.balsa.broker.http.metrics.PartitionMetrics;
 import dev.balsa.broker.http.metrics.RequestMetrics;
-import dev.balsa.broker.http.metrics.StatsSummary;
 import dev.balsa.broker.http.metrics.StorageMetrics;
 import dev.balsa.broker.http.metrics.TransactionMetrics;
 import dev.balsa.broker.http.metrics.Watchdog;
@@ -21,9 +21,7 @@ import dev.balsa.broker.http.metrics.Watchdog.Component;
 import dev.balsa.broker.http.metrics.Watchdog.Probe;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.transport.EventLoops;
-import dev.balsa.broker.security.Authenticator;
 import dev.balsa.log.LogDirectory;
-import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,20 +45,16 @@ final class BrokerMonitoring {
     final BrokerAccess access;
     final List<MetricSource> sources;
     final Watchdog watchdog;
-    private final MonotonicClock clock;
-    private final long startNanos;
 
     BrokerMonitoring(
             BrokerContext context,
-            Authenticator authenticator,
+            BrokerAccess access,
             MetadataSource metadata,
             Replication replication,
             StateMachines machines,
             ControlPlane control,
             ApplicationLayer layer,
             RequestMetrics requests) {
-        clock = context.clock();
-        startNanos = clock.nanos();
         BrokerConfig config = context.settings().config();
         BrokerPlatform platform = context.dependencies().platform();
         ExecutorService disks = platform.workers("balsa-disk-space-", 1, 0);
@@ -76,7 +70,25 @@ final class BrokerMonitoring {
         watchdog = new Watchdog(probes, context.clock());
         var _ = timer.scheduleWithFixedDelay(watchdog::poll, 0, PROBE_INTERVAL_MS, TimeUnit.MILLISECONDS);
 
-        access = new BrokerAccess(layer.api(), layer.memory(), authenticator);
+        this.access = access;
+        var groups = new GroupMetrics(
+                machines.coordinators,
+                machines.replicas,
+                metadata,
+                layer.positions(),
+                context.threads().calls(),
+                context.clock(),
+                config.get(BrokerKeys.METRICS_MAX_GROUPS));
+        var sampler = new ActivitySampler(
+                layer.activity(),
+                requests,
+                storage,
+                groups,
+                context.storage().logs(),
+                replication.host,
+                context.clock());
+        var _ = timer.scheduleAtFixedRate(
+                sampler::sample, ActivityHistory.INTERVAL_MS, ActivityHistory.INTERVAL_MS, TimeUnit.MILLISECONDS);
         sources = List.of(
                 watchdog,
                 requests,
@@ -101,18 +113,7 @@ final class BrokerMonitoring {
                         control.leaders,
                         control.session::isAlive),
                 new TransactionMetrics(machines.transactions, context.wallClock()),
-                new GroupMetrics(
-                        machines.coordinators,
-                        machines.replicas,
-                        metadata,
-                        layer.positions(),
-                        context.threads().calls(),
-                        context.clock(),
-                        config.get(BrokerKeys.METRICS_MAX_GROUPS)));
-    }
-
-    BrokerStats stats() {
-        return StatsSummary.collect(sources, TimeUnit.NANOSECONDS.toMillis(clock.nanos() - startNanos));
+                groups);
     }
 
     private static List<Probe> eventLoopProbes(BrokerContext context, MultiRaftHost host) {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import dev.balsa.broker.api.intercept.RequestInterceptor;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.log.LogDirectories;
@@ -11,6 +12,7 @@ import dev.balsa.raft.runtime.MultiRaftHost;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -51,4 +53,14 @@ public interface BrokerPlatform {
 
     /** The maximum size of all direct buffers. */
     long directMemoryBytes();
+
+    /** Sees and disturbs client requests if fault injection is enabled. */
+    default Optional<RequestInterceptor> interceptor() {
+        return Optional.empty();
+    }
+
+    /** Ends the broker at once, with the exit code of SIGKILL if it has a process of its own. */
+    default void halt() {
+        Runtime.getRuntime().halt(128 + 9);
+    }
 }

@@ -14,6 +14,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.metadata.TopicDefaultsCache;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.compaction.CleanerSettings;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
@@ -23,6 +24,7 @@ import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.RetentionSettings;
 import dev.balsa.broker.replication.time.ClusterClock;
 import dev.balsa.broker.security.SecuritySettings;
+import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.LogStoreSettings;
@@ -35,6 +37,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +45,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Derives each component's settings from a {@link BrokerConfig}, after validating the options against each other. */
 public final class BrokerSettings {
@@ -173,13 +177,8 @@ public final class BrokerSettings {
 
     private static void checkJournal(BrokerConfig config, List<String> problems) {
         int fileBytes = config.get(BrokerKeys.JOURNAL_FILE_BYTES);
-        int batchBytes = config.get(BrokerKeys.MESSAGE_MAX_BYTES);
         if (fileBytes % JOURNAL_BLOCK_BYTES != 0) {
             problems.add("journal.file.bytes=" + fileBytes + " is not a multiple of " + JOURNAL_BLOCK_BYTES);
-        }
-        if (fileBytes < 2 * batchBytes) {
-            problems.add("journal.file.bytes=" + fileBytes + " must be at least twice message.max.bytes=" + batchBytes
-                    + ": a batch never spans two files");
         }
     }
 
@@ -206,13 +205,19 @@ public final class BrokerSettings {
         if (isTaken && kafka.port() != 0) {
             problems.add("kafka.listener=" + kafka + " is the address of another listener; use a different port");
         }
-        checkAdvertised(kafka, "kafka.listener", isAdvertised, problems);
+        checkAdvertised(
+                kafka,
+                "kafka.listener",
+                isAdvertised || config.get(BrokerKeys.ADVERTISED_LISTENER).isPresent(),
+                problems);
+    }
+
+    private static boolean isWildcard(Endpoint listener) {
+        return listener.host().equals("0.0.0.0") || listener.host().equals("::");
     }
 
     private static void checkAdvertised(Endpoint listener, String key, boolean isAdvertised, List<String> problems) {
-        boolean isWildcard =
-                listener.host().equals("0.0.0.0") || listener.host().equals("::");
-        if (isWildcard && !isAdvertised) {
+        if (isWildcard(listener) && !isAdvertised) {
             problems.add(key + "=" + listener + " is a wildcard address; set advertised." + key
                     + " to an address that other hosts can reach");
         }
@@ -225,14 +230,16 @@ public final class BrokerSettings {
         httpListener().ifPresent(endpoints::add);
         kafkaListener().ifPresent(endpoints::add);
         SecuritySettings.Tls tls = security.tls();
-        if (tls != null && security.allowsAnonymous() && !listener().isLoopback()) {
-            warnings.add("NO AUTHENTICATION: " + listener()
-                    + " serves clients without credentials; remove anonymous from authentication.methods");
+        if (tls != null && security.allowsAnonymous()) {
+            Stream.concat(Stream.of(listener()), httpListener().stream())
+                    .filter(endpoint -> !endpoint.isLoopback())
+                    .forEach(endpoint -> warnings.add("NO AUTHENTICATION: " + endpoint
+                            + " serves clients without credentials; remove anonymous from authentication.methods"));
         }
         if (tls != null && !tls.coversHttp()) {
             httpListener()
                     .filter(http -> !http.isLoopback())
-                    .ifPresent(http -> warnings.add("NO TLS: passwords sent to " + http
+                    .ifPresent(http -> warnings.add("NO TLS: passwords and records sent to " + http
                             + " can be read on the network; remove http.ssl.enable, or use a proxy that adds TLS"));
         }
         for (Endpoint endpoint : endpoints) {
@@ -301,7 +308,7 @@ public final class BrokerSettings {
     /** Returns the address advertised to Kafka clients, given the bound port. */
     Endpoint advertisedKafkaListener(int port) {
         return config.get(BrokerKeys.ADVERTISED_KAFKA_LISTENER)
-                .orElse(kafkaListener().orElseThrow().withPort(port));
+                .orElse(reachable(kafkaListener().orElseThrow().withPort(port)));
     }
 
     /** Returns the address advertised to clients, given the bound port. */
@@ -315,6 +322,24 @@ public final class BrokerSettings {
                 .orElse(peerListener().withPort(port));
     }
 
+    /** The enabled listeners, as advertised. */
+    Map<WrongPortLog.Listener, Endpoint> listenerAddresses() {
+        Map<WrongPortLog.Listener, Endpoint> addresses = new EnumMap<>(WrongPortLog.Listener.class);
+        addresses.put(WrongPortLog.Listener.GRPC, advertisedListener(listener().port()));
+        addresses.put(
+                WrongPortLog.Listener.PEER,
+                advertisedPeerListener(peerListener().port()));
+        kafkaListener()
+                .ifPresent(kafka -> addresses.put(WrongPortLog.Listener.KAFKA, advertisedKafkaListener(kafka.port())));
+        httpListener().ifPresent(http -> addresses.put(WrongPortLog.Listener.HTTP, reachable(http)));
+        return addresses;
+    }
+
+    /** Replaces a wildcard with the host that is advertised to gRPC clients. */
+    private Endpoint reachable(Endpoint bound) {
+        return isWildcard(bound) ? advertisedListener(0).withPort(bound.port()) : bound;
+    }
+
     /** The configured addresses of controllers. */
     Map<Integer, Endpoint> controllerAddresses() {
         return controllerAddresses;
@@ -322,6 +347,10 @@ public final class BrokerSettings {
 
     String rack() {
         return config.get(BrokerKeys.RACK);
+    }
+
+    boolean selectsReplicasByRack() {
+        return config.get(BrokerKeys.REPLICA_SELECTOR_CLASS).equals(BrokerKeys.RACK_AWARE_SELECTOR);
     }
 
     boolean isControllerOnly() {
@@ -345,9 +374,7 @@ public final class BrokerSettings {
     }
 
     PartitionSettings partition() {
-        return PartitionSettings.DEFAULT.with(
-                Math.min(PartitionSettings.MAX_BATCH_BYTES_CAP, config.get(BrokerKeys.JOURNAL_FILE_BYTES) / 2),
-                config.get(BrokerKeys.PRODUCER_ID_EXPIRATION_MS));
+        return PartitionSettings.DEFAULT.withProducerExpiryMs(config.get(BrokerKeys.PRODUCER_ID_EXPIRATION_MS));
     }
 
     /** Returns the disk space for each of producers, transactional ids and groups. */
@@ -366,17 +393,20 @@ public final class BrokerSettings {
         return (configured > 0 ? configured : heapBytes / 9) / 7 * sevenths;
     }
 
-    TopicDefaults topicDefaults() {
-        return new TopicDefaults(config.get(BrokerKeys.SEGMENT_BYTES), config.get(BrokerKeys.MESSAGE_MAX_BYTES));
+    TopicDefaultsCache topicDefaults(int brokerId) {
+        Map<String, String> file = config.topicDefaults();
+        return new TopicDefaultsCache(
+                isControllerOnly() ? TopicDefaults::of : image -> TopicDefaults.of(image, brokerId, file));
     }
 
     /** @param metadata supplies the topic configurations */
-    RetentionDependencies retention(ClusterClock clock, MetadataSource metadata, MetadataBarrier barrier) {
+    RetentionDependencies retention(
+            ClusterClock clock, MetadataSource metadata, TopicDefaultsCache topicDefaults, MetadataBarrier barrier) {
         RetentionSettings defaults = RetentionSettings.DEFAULT;
         return new RetentionDependencies(
                 new RetentionSettings(config.get(BrokerKeys.RETENTION_CHECK_INTERVAL_MS), defaults.maxPinnedBytes()),
                 clock,
-                new TopicPolicies(metadata, topicDefaults(), metadataRetention())::of,
+                new TopicPolicies(metadata, topicDefaults, metadataRetention())::of,
                 barrier::await);
     }
 
@@ -406,7 +436,7 @@ public final class BrokerSettings {
                 minMs,
                 maxMs,
                 Math.clamp(config.get(BrokerKeys.GROUP_CONSUMER_SESSION_TIMEOUT_MS), minMs, maxMs),
-                defaults.defaultHeartbeatIntervalMs(),
+                config.get(BrokerKeys.GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS),
                 defaults.defaultRebalanceTimeoutMs(),
                 Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES))
                         .toMillis(),
@@ -494,7 +524,8 @@ public final class BrokerSettings {
                         // Ignores the local segment.bytes: all replicas must roll at the same size until a committed
                         // entry changes it.
                         SegmentSettings.DEFAULT)
-                .withPreallocatedJournal(config.get(BrokerKeys.JOURNAL_PREALLOCATE));
+                .withPreallocatedJournal(config.get(BrokerKeys.JOURNAL_PREALLOCATE))
+                .withCopyMinLagBytes(config.get(BrokerKeys.REPLICA_COPY_MIN_LAG_BYTES));
     }
 
     SessionSettings session() {

@@ -11,21 +11,25 @@ import java.util.concurrent.TimeUnit;
  * @param control runs periodic tasks
  * @param calls runs control RPC handlers; rejects tasks when its queue is full
  * @param responses builds fetch responses; bounded by the limit on pending fetches
+ * @param searches scans records, so searches use at most one processor; bounded by the request budget
  * @param validation decompresses produced batches; bounded by the produce budget
  * @param replicas creates and deletes replicas serially; bounded by the replica count
  * @param state writes derived state serially; bounded by the group count
  * @param repairs fetches corrupt ranges from other brokers serially
  * @param coldReads reads segments
+ * @param backlogReads reads segments for consumers that are far behind
  */
 record BrokerThreads(
         ScheduledExecutorService control,
         ExecutorService calls,
         ExecutorService responses,
+        ExecutorService searches,
         ExecutorService validation,
         ExecutorService replicas,
         ExecutorService state,
         ExecutorService repairs,
-        ExecutorService coldReads) {
+        ExecutorService coldReads,
+        ExecutorService backlogReads) {
     private static final int CALL_THREADS = 2;
     private static final int MAX_QUEUED_CALLS = 10_000;
     private static final int MAX_VALIDATION_THREADS = 4;
@@ -38,17 +42,21 @@ record BrokerThreads(
                 platform.timer("balsa-control"),
                 platform.workers("balsa-call-", CALL_THREADS, MAX_QUEUED_CALLS),
                 platform.workers("balsa-response-", 1, 0),
+                platform.workers("balsa-search-", 1, 0),
                 platform.workers("balsa-validation-", validationThreads(), 0),
                 platform.workers("balsa-replicas-", 1, 0),
                 platform.workers("balsa-state-", 1, 0),
                 platform.workers("balsa-repair-", 1, 0),
-                platform.workers("balsa-cold-read-", COLD_READ_THREADS, MAX_QUEUED_COLD_READS));
+                platform.workers("balsa-cold-read-", COLD_READ_THREADS, MAX_QUEUED_COLD_READS),
+                platform.workers("balsa-cold-read-backlog-", COLD_READ_THREADS, MAX_QUEUED_COLD_READS));
         opened.onClose("derived state writer", () -> stop(threads.state()));
         opened.onClose("repairs", () -> stop(threads.repairs()));
         opened.onClose("replica worker", () -> stop(threads.replicas()));
         // Rejects new reads without waiting for those in flight.
         opened.onClose("segment reads", threads.coldReads()::shutdown);
+        opened.onClose("backlog reads", threads.backlogReads()::shutdown);
         opened.onClose("responses", () -> stop(threads.responses()));
+        opened.onClose("searches", () -> stop(threads.searches()));
         opened.onClose("batch validation", () -> stop(threads.validation()));
         opened.onClose("calls", () -> stop(threads.calls()));
         opened.onClose("control", () -> stop(threads.control()));

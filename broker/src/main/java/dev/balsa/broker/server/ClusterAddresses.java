@@ -6,9 +6,11 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.transport.PeerAddresses;
 import dev.balsa.common.net.Endpoint;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves peer addresses. In increasing precedence: the stored initial controllers, broker registrations, the
@@ -16,10 +18,13 @@ import java.util.TreeMap;
  * even if the configuration still names them. Thread-safe.
  */
 final class ClusterAddresses implements PeerAddresses {
+    private record Resolved(MetadataImage image, Map<Integer, String> reached, Map<Integer, Endpoint> addresses) {}
+
     private final List<ControllerVoter> controllers;
     private final MetadataSource metadata;
     private final Map<Integer, Endpoint> configured;
     private final Prober prober;
+    private volatile @Nullable Resolved resolved;
 
     ClusterAddresses(
             List<ControllerVoter> controllers,
@@ -33,10 +38,18 @@ final class ClusterAddresses implements PeerAddresses {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // Comparing images would visit every partition.
     public Map<Integer, Endpoint> current() {
-        Map<Integer, Endpoint> addresses = listed();
-        prober.reached().forEach((id, endpoint) -> put(addresses, id, Endpoint.parse(endpoint)));
-        return addresses;
+        MetadataImage image = metadata.image();
+        Map<Integer, String> reached = prober.reached();
+        Resolved last = resolved;
+        if (last == null || last.image() != image || !last.reached().equals(reached)) {
+            Map<Integer, Endpoint> addresses = listed();
+            reached.forEach((id, endpoint) -> put(addresses, id, Endpoint.parse(endpoint)));
+            last = new Resolved(image, reached, Collections.unmodifiableMap(addresses));
+            resolved = last;
+        }
+        return last.addresses();
     }
 
     /** Like {@link #current}, but without the addresses that only probes have found. */

@@ -1,8 +1,10 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.fetch.FetchSessions;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.ConnectionBudget;
+import dev.balsa.broker.api.memory.HttpCallBudget;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.health.BrokerInspector;
@@ -14,6 +16,7 @@ import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
 import dev.balsa.broker.cluster.session.BrokerSession;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.peer.BrokerChannels;
@@ -59,7 +62,9 @@ final class ControlPlane {
     final ControllerClient controller;
     final DiskMonitor disk;
     final ClientMemory memory;
+    final FetchSessions fetchSessions;
     final ConnectionBudget connections;
+    final HttpCallBudget httpCalls;
     final ConditionMonitor conditions;
     final BrokerSession session;
     final HealthChecker health;
@@ -97,7 +102,7 @@ final class ControlPlane {
         callers = new CallerVerification(detector);
         peerChannels = context.openChannels("peer requests", addresses::endpoint, reconnects)
                 .with(caller);
-        relayChannels = context.openChannels("console requests", addresses::endpoint, reconnects)
+        relayChannels = context.openChannels("relayed requests", addresses::endpoint, reconnects)
                 .with(caller);
         IntFunction<String> forwardTo = id -> metadata.image().broker(id) == null ? "" : addresses.endpoint(id);
         forwarding = new ForwardingChannels(
@@ -121,11 +126,23 @@ final class ControlPlane {
 
         BrokerPlatform platform = context.dependencies().platform();
         memory = ClientMemory.forMemory(platform.heapBytes(), platform.directMemoryBytes());
+        fetchSessions = new FetchSessions(
+                platform.heapBytes(),
+                () -> context.dependencies().ids().get().hashCode(),
+                context.clock(),
+                context.threads()::scheduleUnlessStopped);
         connections = connectionBudget(context, metadata);
+        httpCalls = new HttpCallBudget(connections);
         BrokerTls tls = node.security().tls();
         conditions = new ConditionMonitor(
                 new ConditionMonitor.Sources(
-                        () -> Stream.of(machines.limits(), memory.limits(), List.of(connections.usage()))
+                        () -> Stream.of(
+                                        machines.limits(),
+                                        memory.limits(),
+                                        context.settings().httpListener().isPresent()
+                                                ? httpCalls.limits()
+                                                : List.<LimitUsage>of(),
+                                        List.of(fetchSessions.usage(), connections.usage()))
                                 .flatMap(List::stream)
                                 .toList(),
                         storage.logs().directories(),
@@ -212,6 +229,7 @@ final class ControlPlane {
                 maintenancePeers,
                 metadata,
                 machines.controller,
+                session::isReady,
                 clock);
 
         peerServices = List.of(

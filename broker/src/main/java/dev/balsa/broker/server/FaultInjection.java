@@ -1,21 +1,30 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.admin.FaultApi;
+import dev.balsa.broker.api.intercept.Interception;
+import dev.balsa.broker.api.intercept.RequestInterceptor;
 import dev.balsa.broker.fault.ActiveFaults;
 import dev.balsa.broker.fault.FaultyFiles;
 import dev.balsa.broker.fault.FaultyTransport;
 import dev.balsa.broker.fault.PauseInterceptor;
-import dev.balsa.broker.grpc.FaultService;
-import dev.balsa.broker.grpc.limits.RequestDecoder;
+import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
-import dev.balsa.proto.internal.v1.RelayServiceGrpc;
+import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.OffsetServiceGrpc;
+import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.raft.runtime.PeerListener;
 import dev.balsa.raft.runtime.PeerTransport;
 import io.grpc.ServerBuilder;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +32,6 @@ import org.jspecify.annotations.Nullable;
  * unwrapped and instantiates nothing from the {@code fault} package.
  */
 final class FaultInjection {
-    private static final int SIGKILL_EXIT_CODE = 137;
 
     private final BrokerDependencies dependencies;
     private final ResourceStack opened;
@@ -37,7 +45,7 @@ final class FaultInjection {
     }
 
     static FaultInjection of(BrokerSettings settings, BrokerDependencies system, ResourceStack opened) {
-        return of(settings, system, opened, () -> Runtime.getRuntime().halt(SIGKILL_EXIT_CODE));
+        return of(settings, system, opened, system.platform()::halt);
     }
 
     /** @param halt terminates the process immediately */
@@ -84,25 +92,50 @@ final class FaultInjection {
         return faults != null && faults.isPaused();
     }
 
+    /** @param executor resumes intercepted requests */
+    Interception interception(MetadataSource metadata, Executor executor) {
+        RequestInterceptor interceptor =
+                faults == null ? null : dependencies.platform().interceptor().orElse(null);
+        UnaryOperator<String> topicIds =
+                name -> Optional.ofNullable(metadata.image().topic(name))
+                        .map(topic -> topic.id().toString())
+                        .orElse("");
+        return interceptor == null ? Interception.NONE : new Interception(interceptor, topicIds, executor);
+    }
+
     FaultApi api(int brokerId, AccessControl access) {
         return new FaultApi(brokerId, faults, access);
     }
 
-    /** Makes the peer server subject to pause faults, except for console requests, which can end the pause. */
+    /** Makes the peer server subject to pause faults, except for the requests that can end the pause. */
     ServerBuilder<?> peers(ServerBuilder<?> builder) {
-        return pausable(builder, RelayServiceGrpc.SERVICE_NAME);
+        return pausable(builder, FaultServiceGrpc.SERVICE_NAME);
     }
 
-    private ServerBuilder<?> pausable(ServerBuilder<?> builder, String exemptService) {
-        return faults == null ? builder : builder.intercept(new PauseInterceptor(faults, exemptService));
+    private ServerBuilder<?> pausable(ServerBuilder<?> builder, String... exemptServices) {
+        return faults == null ? builder : builder.intercept(new PauseInterceptor(faults, exemptServices));
     }
 
-    /**
-     * Makes the client server subject to pause faults and adds the fault service, which rejects calls when disabled.
-     */
-    ServerBuilder<?> clients(ServerBuilder<?> builder, BrokerApi api) {
-        return pausable(builder, FaultServiceGrpc.SERVICE_NAME)
-                .addService(RequestDecoder.bind(new FaultService(api.identity(), api.faults()).bindService()));
+    /** Makes the client server subject to pause faults, except for the fault service. */
+    ServerBuilder<?> clients(ServerBuilder<?> builder) {
+        return pausable(builder, FaultServiceGrpc.SERVICE_NAME);
+    }
+
+    /** As {@link #clients}, but a pause holds only records and offsets, so that the console can show and end it. */
+    List<ServerServiceDefinition> httpServices(List<ServerServiceDefinition> services) {
+        Set<String> held =
+                Set.of(ProduceServiceGrpc.SERVICE_NAME, FetchServiceGrpc.SERVICE_NAME, OffsetServiceGrpc.SERVICE_NAME);
+        List<ServerServiceDefinition> all = new ArrayList<>();
+        for (ServerServiceDefinition service : services) {
+            all.add(
+                    faults != null
+                                    && held.contains(
+                                            service.getServiceDescriptor().getName())
+                            ? ServerInterceptors.intercept(
+                                    service, new PauseInterceptor(faults, FaultServiceGrpc.SERVICE_NAME))
+                            : service);
+        }
+        return all;
     }
 
     /**

@@ -1,9 +1,9 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.grpc.ClientListeners;
 import dev.balsa.broker.grpc.ClientServices;
+import dev.balsa.broker.grpc.LocalServer;
 import dev.balsa.broker.grpc.MaintenanceService;
 import dev.balsa.broker.grpc.RequestTracers;
 import dev.balsa.broker.grpc.limits.ClientConnections;
@@ -28,6 +28,9 @@ import java.util.concurrent.TimeUnit;
 /** Binds and owns the gRPC servers for peers and for clients, and the Kafka listener. */
 final class Listeners {
     final KafkaEndpoint kafka;
+    /** The client services, for the HTTP listener. */
+    final LocalServer local;
+
     private final BrokerContext context;
     private final BrokerSettings settings;
     private final Readiness readiness = new Readiness();
@@ -47,7 +50,19 @@ final class Listeners {
         context.resources().onClose("peer listener", () -> GrpcServers.shutdownNow(peerServer));
         // Closes after the replicas have stopped, so that Kafka clients get the errors of their pending requests.
         kafka = KafkaEndpoint.open(context, layer, node.security(), control.connections);
-        clientServer = bindClientServer(control, layer, clientServices);
+        List<ServerServiceDefinition> services = new ArrayList<>(clientServices);
+        services.add(new MaintenanceService(layer.api().maintenance(), control.maintenancePeers).bindService());
+        local = new LocalServer(
+                settings.httpListener().isEmpty()
+                        ? List.of()
+                        : context.faults()
+                                .httpServices(services.stream()
+                                        .map(RequestDecoder::bind)
+                                        .toList()),
+                connections,
+                layer.observer(),
+                context.clock());
+        clientServer = bindClientServer(control, layer, services);
         context.resources().onClose("client listener", () -> drain(replication.host));
     }
 
@@ -67,6 +82,7 @@ final class Listeners {
 
     /** Drops all connections without draining them. */
     void abort() {
+        local.shutDown();
         kafka.close();
         peerServer.shutdownNow();
         clientServer.shutdownNow();
@@ -98,7 +114,6 @@ final class Listeners {
     private Server bindClientServer(
             ControlPlane control, ApplicationLayer layer, List<ServerServiceDefinition> clientServices)
             throws IOException {
-        BrokerApi api = layer.api();
         Endpoint endpoint = settings.listener();
         BrokerThreads threads = context.threads();
         ServerBuilder<?> builder = context.network()
@@ -112,15 +127,15 @@ final class Listeners {
             builder.addStreamTracerFactory(new RequestTracers(layer.observer(), context.clock()));
         }
         List<ServerServiceDefinition> services = new ArrayList<>(clientServices);
-        services.add(new MaintenanceService(api.maintenance(), control.maintenancePeers).bindService());
         services.add(readiness.service().bindService());
         services.add(ProtoReflectionServiceV1.newInstance().bindService());
         services.forEach(service -> builder.addService(RequestDecoder.bind(service)));
-        return GrpcServers.bind(context.faults().clients(builder, api), "listener", endpoint);
+        return GrpcServers.bind(context.faults().clients(builder), "listener", endpoint);
     }
 
     private void drain(MultiRaftHost host) throws InterruptedException {
         readiness.shutdown();
+        local.shutDown();
         clientServer.shutdown();
         // Stop the replicas while responses can still be sent, so that uncommitted requests fail promptly.
         host.close();

@@ -34,11 +34,13 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
             throws IOException {
         BrokerTls tls = security.tls();
         return PeerListeners.builder(
-                GrpcServers.address(endpoint),
-                tls == null ? null : tls.peerListenerContext(),
-                settings,
-                loops,
-                executor);
+                        GrpcServers.address(endpoint),
+                        tls == null ? null : tls.peerListenerContext(),
+                        security.wrongPorts(),
+                        settings,
+                        loops,
+                        executor)
+                .intercept(MisdirectedCalls.ofClients(security.wrongPorts()));
     }
 
     @Override
@@ -46,13 +48,14 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
             Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits)
             throws IOException {
         return ClientListeners.builder(
-                GrpcServers.address(endpoint),
-                security,
-                loops,
-                executor,
-                connections,
-                limits.connections(),
-                limits.callsPerConnection());
+                        GrpcServers.address(endpoint),
+                        security,
+                        loops,
+                        executor,
+                        connections,
+                        limits.connections(),
+                        limits.callsPerConnection())
+                .fallbackHandlerRegistry(MisdirectedCalls.ofBrokers(security.wrongPorts()));
     }
 
     private ChannelSecurity peerChannels() {

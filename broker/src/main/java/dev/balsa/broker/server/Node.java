@@ -11,6 +11,7 @@ import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.peer.transport.DiscoveryService;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.security.BrokerSecurity;
+import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.log.DataDirectory;
 import dev.balsa.log.Provisioning;
@@ -91,8 +92,10 @@ public final class Node implements AutoCloseable {
                 dependencies.wallClock(),
                 platform::timer,
                 name -> platform.workers(name, 1, MAX_WAITING_LOGINS));
-        security =
-                opened.add("security threads", BrokerSecurity.start(settings.security(), new NodeUsers(this), threads));
+        var wrongPorts = new WrongPortLog(settings.listenerAddresses(), dependencies.clock()::nanos);
+        security = opened.add(
+                "security threads",
+                BrokerSecurity.start(settings.security(), new NodeUsers(this), wrongPorts, threads));
         network = opened.add("network threads", platform.network(security));
         thread = dependencies.platform().timer("balsa-node");
         opened.onClose("node thread", thread::shutdown);
@@ -221,7 +224,27 @@ public final class Node implements AutoCloseable {
                     dependencies.ids());
         }
         LOG.info("Starting with listener={} and peer.listener={}", settings.listener(), settings.peerListener());
-        var _ = thread.scheduleWithFixedDelay(() -> run(this::tick), 0, Prober.TICK_MS, TimeUnit.MILLISECONDS);
+        scheduleTicks(1, 0);
+    }
+
+    private void scheduleTicks(int count, long delayMs) {
+        try {
+            var _ = thread.schedule(() -> runTicks(count), delayMs, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("Ended the ticks because the node has stopped", e);
+        }
+    }
+
+    private synchronized void runTicks(int count) {
+        run(() -> {
+            for (int i = 0; i < count; i++) {
+                tick();
+            }
+        });
+        if (!closed) {
+            int next = prober.ticksPerWakeUp();
+            scheduleTicks(next, (long) next * Prober.TICK_MS);
+        }
     }
 
     private void submit(Runnable event) {

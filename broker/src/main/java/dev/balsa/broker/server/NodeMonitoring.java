@@ -46,9 +46,10 @@ final class NodeMonitoring implements NodeAccess {
         NodeMonitoring access = new NodeMonitoring(node, config);
         BrokerTls tls = node.security().tls();
         BrokerTls https = tls != null && tls.coversHttp() ? tls : null;
-        HttpListener listener = HttpListener.start(endpoint, https, access, access.metrics, extensions);
+        HttpListener listener =
+                HttpListener.start(endpoint, https, node.security().wrongPorts(), access, access.metrics, extensions);
         LOG.info(
-                "Serving /metrics, /healthz and /readyz at {}://{}",
+                "Serving the API, /metrics, /healthz and /readyz at {}://{}",
                 https == null ? "http" : "https",
                 endpoint.withPort(listener.port()));
         return listener;

@@ -1,14 +1,19 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.bootstrap.Prober;
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.metadata.BatchLimit;
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.peer.transport.PeerAdmission;
 import dev.balsa.broker.peer.transport.PeerIdentity;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.replication.leadership.ElectionHistory;
+import dev.balsa.broker.replication.leadership.InSyncAnnouncer;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.broker.replication.reassignment.MoveThrottle;
 import dev.balsa.raft.ReplicaId;
@@ -29,19 +34,31 @@ final class Replication {
     final ClusterAddresses addresses;
     final GrpcPeerTransport transport;
     final MultiRaftHost host;
+    private final InSyncAnnouncer inSync;
     private final BrokerContext context;
+    private final int maxBatchBytes;
     private volatile MetadataImage lastImage = MetadataImage.EMPTY;
 
     Replication(BrokerContext context, MetadataSource metadata, Prober prober, PeerAdmission admission) {
         this.context = context;
+        BrokerPlatform platform = context.dependencies().platform();
+        maxBatchBytes = BatchLimit.bytesFor(platform.heapBytes(), platform.directMemoryBytes());
         leaderships = new LeadershipTable(context.brokerId(), MAX_KNOWN_GROUPS);
         elections = new ElectionHistory(leaderships, context.wallClock(), MAX_ELECTIONS);
         leaderships.addListener(elections::onChange);
         addresses = new ClusterAddresses(
                 context.storage().controllers(), metadata, context.settings().controllerAddresses(), prober);
-        transport = context.resources().add("peer transport", openTransport(admission));
+        transport =
+                context.resources().add("peer transport", openTransport(admission.withMaxBatchBytes(maxBatchBytes)));
         host = context.resources().add("Raft host", openHost(metadata));
         host.enableQuiescence();
+        inSync = new InSyncAnnouncer(context.brokerId(), leaderships, host::replicaStatsVersion, host::replicaStats);
+    }
+
+    void announceInSyncReplicas(MetadataImage image) {
+        if (image.featureLevel() >= FeatureLevel.KAFKA_ADMINISTRATION) {
+            inSync.poll();
+        }
     }
 
     void onMetadataChange(MetadataDelta delta) {
@@ -61,6 +78,26 @@ final class Replication {
         if (delta.brokersChanged()) {
             context.threads().control().execute(transport::onAddressesChanged);
         }
+    }
+
+    /** Returns the largest batch that all current and future replicas take, as far as their brokers have told. */
+    BatchLimit batchLimit(MetadataImage image, PartitionImage partition) {
+        if (image.featureLevel() < FeatureLevel.KAFKA_ADMINISTRATION) {
+            return BatchLimit.ofBaseline(context.settings().config().get(BrokerKeys.JOURNAL_FILE_BYTES));
+        }
+        BatchLimit limit = BatchLimit.HIGHEST;
+        for (ReplicaId replica : partition.replicas()) {
+            limit = limit.min(batchLimit(replica.brokerId()));
+        }
+        for (int brokerId : partition.target()) {
+            limit = limit.min(batchLimit(brokerId));
+        }
+        return limit;
+    }
+
+    private BatchLimit batchLimit(int brokerId) {
+        int maxBytes = brokerId == context.brokerId() ? maxBatchBytes : transport.maxBatchBytes(brokerId);
+        return maxBytes == 0 ? BatchLimit.HIGHEST : BatchLimit.ofMemory(brokerId, maxBytes);
     }
 
     private GrpcPeerTransport openTransport(PeerAdmission admission) {
@@ -86,7 +123,7 @@ final class Replication {
                 group -> new SplittableRandom(seed ^ group.value()),
                 context.threads().coldReads(),
                 context.fatal()::accept,
-                new MoveThrottle(metadata, context.clock()));
+                new MoveThrottle(metadata, context.brokerId(), context.clock()));
         HostSettings settings = context.settings().host(Runtime.getRuntime().availableProcessors());
         return context.dependencies().platform().host(settings, dependencies, context.network());
     }

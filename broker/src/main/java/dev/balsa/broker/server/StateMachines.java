@@ -27,10 +27,11 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataPublisher;
-import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.metadata.TopicDefaultsCache;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.compaction.LogCleaner;
+import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.ProducerExpiry;
@@ -62,6 +63,7 @@ import java.util.concurrent.ScheduledExecutorService;
 /** Starts and owns everything that runs on Raft groups: partitions, coordinators and the controller. */
 final class StateMachines {
     final MetadataBarrier metadataBarrier;
+    final TopicDefaultsCache topicDefaults;
     final StoredProducers producers;
     final Replicas replicas;
     final ProducerExpiry producerExpiry;
@@ -98,7 +100,8 @@ final class StateMachines {
                 settings.controller(context.dependencies().ids());
         leaderships = replication.leaderships;
         metadataBarrier = new MetadataBarrier(metadata, context.clock());
-        retention = settings.retention(context.clusterClock(), metadata, metadataBarrier);
+        topicDefaults = settings.topicDefaults(context.brokerId());
+        retention = settings.retention(context.clusterClock(), metadata, topicDefaults, metadataBarrier);
         producers = new StoredProducers(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
         reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay());
@@ -109,7 +112,7 @@ final class StateMachines {
                 .totalBytes(storage.logs().directories().getFirst().directory());
         capacity = settings.capacity(heapBytes);
         budgets = settings.partitionBudgets(heapBytes, diskBytes);
-        replicas = new Replicas(replication.host, partitionDependencies(), budgets);
+        replicas = new Replicas(replication.host, partitionDependencies(replication), budgets);
         producerExpiry = new ProducerExpiry(
                 replicas::producerStates,
                 budgets.producers(),
@@ -184,15 +187,15 @@ final class StateMachines {
                 storage.controllers().stream().map(ControllerVoter::replicaId).toList(), metadata);
     }
 
-    private PartitionDependencies partitionDependencies() {
-        TopicDefaults defaults = settings.topicDefaults();
+    private PartitionDependencies partitionDependencies(Replication replication) {
+
         return new PartitionDependencies(
                 context.clock(),
                 producers,
                 leaderships::observe,
-                context.threads().coldReads(),
+                new ReadPools(context.threads().coldReads(), context.threads().backlogReads()),
                 reassignments::of,
-                group -> ProducePolicy.of(metadata.image(), group, defaults),
+                group -> ProducePolicy.of(metadata.image(), group, topicDefaults, replication::batchLimit),
                 retention,
                 cleaner);
     }
@@ -207,6 +210,7 @@ final class StateMachines {
                         new LogCleaner(
                                 settings.cleaner(platform.heapBytes()),
                                 thread,
+                                storage.logs().scheduler(),
                                 context.clock(),
                                 context.clusterClock(),
                                 context.dependencies().seeds(),
@@ -290,6 +294,9 @@ final class StateMachines {
         controllerVoters = status.configuration().voters();
         ReplicaId leader = status.leader();
         leaderships.observe(
-                RaftGroupId.METADATA, status.term(), leader == null ? Leadership.UNKNOWN : leader.brokerId());
+                RaftGroupId.METADATA,
+                status.term(),
+                leader == null ? Leadership.UNKNOWN : leader.brokerId(),
+                status.campaignReason());
     }
 }

@@ -24,7 +24,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /** The production platform, with real threads, disks and sockets. */
-final class SystemPlatform implements BrokerPlatform {
+class SystemPlatform implements BrokerPlatform {
     private static final int IDLE_SECONDS = 10;
 
     @Override
@@ -91,6 +91,6 @@ final class SystemPlatform implements BrokerPlatform {
         long configured = Long.parseLong(ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
                 .getVMOption("MaxDirectMemorySize")
                 .getValue());
-        return configured > 0 ? configured : heapBytes();
+        return configured > 0 ? configured : Runtime.getRuntime().maxMemory();
     }
 }

@@ -1,13 +1,16 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.produce.ProducerIds;
 import dev.balsa.broker.api.routing.Intermediaries;
 import dev.balsa.broker.api.routing.InternalTopic;
+import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.routing.TopicVisibility;
 import dev.balsa.broker.api.transaction.MarkerRouter;
 import dev.balsa.broker.api.transaction.OrphanedTransactions;
 import dev.balsa.broker.api.transaction.ParticipantRegistrar;
+import dev.balsa.broker.api.transaction.ProducersApi;
 import dev.balsa.broker.api.transaction.TransactionApi;
 import dev.balsa.broker.api.transaction.TransactionRouter;
 import dev.balsa.broker.api.transaction.UnfinishedTransactions;
@@ -19,6 +22,7 @@ import dev.balsa.broker.peer.TransactionPeerService;
 /** Connects this broker's transaction coordinators and participants with each other and with other brokers. */
 record TransactionLayer(
         TransactionApi api,
+        ProducersApi producers,
         ParticipantRegistrar registrar,
         TransactionPeerService peerService,
         OrphanedTransactions orphans) {
@@ -28,8 +32,10 @@ record TransactionLayer(
             StateMachines machines,
             ControlPlane control,
             TopicVisibility visibility,
+            PartitionRouter partitions,
             ProducerIds producerIds,
-            AccessControl access) {
+            AccessControl access,
+            Interception interception) {
         BrokerSettings settings = context.settings();
         int brokerId = context.brokerId();
         var topic = new InternalTopic(
@@ -50,7 +56,22 @@ record TransactionLayer(
                 new UnfinishedTransactions(router, peers, context.threads().calls(), context.clock());
         machines.sendMarkersWith(markers);
         return new TransactionLayer(
-                new TransactionApi(router, metadata, peers, context.threads().calls(), context.clock(), access),
+                new TransactionApi(
+                        router,
+                        metadata,
+                        peers,
+                        context.threads().calls(),
+                        context.clock(),
+                        context.stampClock(),
+                        access,
+                        interception),
+                new ProducersApi(
+                        partitions,
+                        machines.replicas,
+                        metadata,
+                        unfinished,
+                        context.threads().calls(),
+                        access),
                 registrar,
                 new TransactionPeerService(context.identity(), registrar, markers, unfinished),
                 new OrphanedTransactions(

@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.api.fetch.FetchApi;
+import dev.balsa.broker.api.fetch.FetchSessions;
 import dev.balsa.broker.api.fetch.FetchedRecords;
+import dev.balsa.broker.api.intercept.Interception;
+import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProducerIds;
@@ -16,6 +19,7 @@ import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.produce.Acks;
@@ -26,8 +30,14 @@ import dev.balsa.broker.testing.TestContext;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.raft.RaftGroupId;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -50,9 +60,17 @@ class FrontEndTest implements LeaderLookup {
             budgets.produce(),
             world.clock,
             OpenAccess.control(),
-            OpenAccess.quotas());
-    private final FetchApi fetch =
-            new FetchApi(router, world.clock, Runnable::run, OpenAccess.control(), OpenAccess.quotas());
+            OpenAccess.quotas(),
+            Interception.NONE,
+            () -> FeatureLevel.LATEST);
+    private final FetchApi fetch = new FetchApi(
+            router,
+            world.clock,
+            Runnable::run,
+            OpenAccess.control(),
+            OpenAccess.quotas(),
+            Interception.NONE,
+            new FetchSessions(0, () -> 1, world.clock, (_, _) -> {}));
 
     @BeforeEach
     void lead() {
@@ -74,6 +92,81 @@ class FrontEndTest implements LeaderLookup {
                 records.batches().getFirst().remaining(), budgets.responses().usedBytes());
         context.memory().close();
         assertEquals(0, budgets.responses().usedBytes() + budgets.produce().usedBytes());
+    }
+
+    @Test
+    void subscriptionChargesItsBatchesBeforeTheyWaitForAThread() throws FailureException {
+        var batch = Batches.large(500_000);
+        world.produce(batch, Acks.QUORUM);
+        world.group.commitAll();
+        Queue<Runnable> busyExecutor = new ArrayDeque<>();
+        var api = new FetchApi(
+                router,
+                world.clock,
+                busyExecutor::add,
+                OpenAccess.control(),
+                OpenAccess.quotas(),
+                Interception.NONE,
+                new FetchSessions(0, () -> 1, world.clock, (_, _) -> {}));
+        api.subscribe(
+                context,
+                new FetchApi.Subscribe(LOCAL, null, OptionalLong.of(0), false, false, Isolation.READ_UNCOMMITTED),
+                new IdleStream(),
+                (records, _) -> records.nextOffset(),
+                (_, _, _) -> new CompletableFuture<>(),
+                (_, _, _) -> new CompletableFuture<>());
+        world.group.run();
+        assertEquals(1, busyExecutor.size());
+        assertEquals(batch.sizeBytes(), budgets.responses().usedBytes());
+    }
+
+    @Test
+    void subscriptionReadsARefusedBatchAgainOnlyOnceItFits() throws FailureException {
+        world.produce(Batches.large(500_000), Acks.QUORUM);
+        world.group.commitAll();
+        ByteBudget responses = budgets.responses();
+        long otherBytes = (responses.limitBytes() - 200_000) / 4;
+        var others = Stream.generate(ByteBudget.Share::new).limit(4).toList();
+        others.forEach(share -> assertTrue(responses.tryAcquire(share, otherBytes)));
+        var reads = new AtomicInteger();
+        var sent = new AtomicInteger();
+        Executor afterRead = task -> {
+            reads.incrementAndGet();
+            task.run();
+        };
+        new FetchApi(
+                        router,
+                        world.clock,
+                        afterRead,
+                        OpenAccess.control(),
+                        OpenAccess.quotas(),
+                        Interception.NONE,
+                        new FetchSessions(0, () -> 1, world.clock, (_, _) -> {}))
+                .subscribe(
+                        context,
+                        new FetchApi.Subscribe(
+                                LOCAL, null, OptionalLong.of(0), false, false, Isolation.READ_UNCOMMITTED),
+                        new IdleStream(),
+                        (records, _) -> {
+                            sent.addAndGet(records.batches().size());
+                            return records.nextOffset();
+                        },
+                        (_, _, _) -> new CompletableFuture<>(),
+                        (_, _, _) -> new CompletableFuture<>());
+        world.group.run();
+        passOneSecond();
+        assertEquals(1, reads.get());
+        assertEquals(0, sent.get());
+
+        responses.release(others.getFirst(), otherBytes);
+        passOneSecond();
+        assertEquals(1, sent.get());
+    }
+
+    private void passOneSecond() {
+        world.clock.advanceMs(1_000);
+        world.group.tick(world.clock);
+        world.group.run();
     }
 
     @Test
@@ -120,6 +213,25 @@ class FrontEndTest implements LeaderLookup {
 
     private static Failure failure(Result<?> result) {
         return ((Result.Failed<?>) result).failure();
+    }
+
+    private static final class IdleStream implements ResponseStream {
+        @Override
+        public boolean isReady() {
+            return false;
+        }
+
+        @Override
+        public void onReady(Runnable handler) {}
+
+        @Override
+        public void setStalled(boolean stalled) {}
+
+        @Override
+        public void complete() {}
+
+        @Override
+        public void fail(Throwable error) {}
     }
 
     @Override

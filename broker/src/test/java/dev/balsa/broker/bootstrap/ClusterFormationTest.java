@@ -10,6 +10,7 @@ import dev.balsa.proto.internal.v1.ProbeRequest;
 import dev.balsa.proto.internal.v1.ProbeResponse;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -198,6 +199,11 @@ class ClusterFormationTest {
         @Override
         public String authority() {
             return "test";
+        }
+
+        @Override
+        public ConnectivityState getState(boolean requestConnection) {
+            return ConnectivityState.IDLE;
         }
 
         @Override

@@ -41,7 +41,7 @@ class ConfigReaderTest {
     @ParameterizedTest
     @MethodSource("keys")
     void everyOptionIsDescribedAndItsDefaultIsValid(ConfigKey<?> key) throws ConfigException {
-        assertTrue(key.name().matches("[a-z]+(\\.[a-z]+)*"), key.name());
+        assertTrue(key.name().matches("[a-z]+(\\.[a-z][a-z0-9]*)*"), key.name());
         assertTrue(key.doc().length() > 20 && key.doc().endsWith("."), key.name());
         assertFalse(key.range().isEmpty(), key.name());
         BrokerConfig defaults = read(Map.of());
@@ -55,7 +55,7 @@ class ConfigReaderTest {
         Set<String> names = new HashSet<>();
         Set<String> variables = new HashSet<>();
         for (ConfigKey<?> key : BrokerKeys.ALL) {
-            assertTrue(names.add(key.name()), key.name());
+            assertTrue(names.add(key.name()) && !KafkaOption.ALL.containsKey(key.name()), key.name());
             assertTrue(variables.add(EnvironmentNames.of(key.name())), EnvironmentNames.of(key.name()));
         }
     }
@@ -106,12 +106,16 @@ class ConfigReaderTest {
     }
 
     @Test
-    void warnsOnlyAboutMistypedVariables() throws ConfigException {
+    void warnsAboutUnknownVariables() throws ConfigException {
         ConfigReader reader = new ConfigReader()
-                .environment(Map.of("BALSA_JOURNAL_FILE", "9", "BALSA_BOOTSTRAP", "h:1", "HOME", "/"));
+                .environment(Map.of(
+                        "BALSA_JOURNAL_FILE", "9", "BALSA_BOOTSTRAP", "h:1", "HOME", "/", "BALSA_ZOOKEEPER", "x"));
         reader.read();
         assertEquals(
-                List.of("BALSA_JOURNAL_FILE matches no option; did you mean BALSA_JOURNAL_FILES?"), reader.warnings());
+                List.of(
+                        "BALSA_JOURNAL_FILE matches no option; did you mean BALSA_JOURNAL_FILES?",
+                        "BALSA_ZOOKEEPER matches no option and is ignored; `balsa server check-config` lists the options"),
+                reader.warnings());
     }
 
     /** Kubernetes describes each service of the namespace in variables that begin with its name. */
@@ -192,5 +196,25 @@ class ConfigReaderTest {
                 "1@h:1")) {
             assertThrows(IllegalArgumentException.class, () -> ControllerVoter.parse(wrong), wrong);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"log.retention.ms", "log.retention.minutes", "log.retention.hours"})
+    void rejectsADefaultRetentionOfZero(String name) throws ConfigException {
+        assertEquals(Map.of(name, "-1"), read(Map.of(name, "-1")).topicDefaults());
+        assertThrows(ConfigException.class, () -> read(Map.of(name, "0")));
+    }
+
+    @Test
+    void acceptsKafkaOptionsUnlessTheyMakeAPromise() throws ConfigException {
+        ConfigReader reader =
+                new ConfigReader().overrides(Map.of("num.io.threads", "16", "delete.topic.enable", "true"));
+        assertEquals("16", reader.read().explicit().get("num.io.threads"));
+        assertEquals(1, reader.warnings().size());
+        List<String> problems = problems(new ConfigReader()
+                .overrides(Map.of(
+                        "delete.topic.enable", "false", "min.insync.replicas", "3", "ssl.key.password", "s3cret")));
+        assertEquals(3, problems.size());
+        assertFalse(problems.toString().contains("s3cret"));
     }
 }

@@ -164,7 +164,7 @@ class CommandEvaluatorTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", ".", "..", "../x", "a/b", "a\u0000b", "__internal", "\u00e4"})
+    @ValueSource(strings = {"", ".", "..", "../x", "a/b", "a\u0000b", "__groups", "\u00e4"})
     void rejectsMaliciousNames(String name) {
         assertRejected(ErrorReason.INVALID_NAME, topic(name, 1, 1));
         assertRejected(ErrorReason.INVALID_NAME, new DeleteTopic(name));
@@ -210,7 +210,7 @@ class CommandEvaluatorTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"retention.sm,did you mean retention.ms?", "compression.type,valid options are retention.ms"})
+    @CsvSource({"retention.sm,did you mean retention.ms?", "no.such.option,lists the options"})
     void rejectsUnknownOptionWithSuggestion(String key, String advice) {
         for (ControllerCommand command : List.of(
                 new CreateTopic("t", 1, 1, Map.of(key, "1"), false),
@@ -384,8 +384,8 @@ class CommandEvaluatorTest {
         assertRejected(ErrorReason.UNKNOWN_TOPIC, new ReassignPartition("none", 0, List.of(1), false));
         assertRejected(ErrorReason.UNKNOWN_PARTITION, new ReassignPartition("logs", 1, List.of(1), false));
         assertRejected(ErrorReason.UNKNOWN_PARTITION, new ReassignPartition("logs", -1, List.of(1), false));
-        assertRejected(ErrorReason.INVALID_REPLICATION_FACTOR, reassign());
-        assertRejected(ErrorReason.INVALID_REPLICATION_FACTOR, reassign(1, 1));
+        assertRejected(ErrorReason.INVALID_REPLICA_ASSIGNMENT, reassign());
+        assertRejected(ErrorReason.INVALID_REPLICA_ASSIGNMENT, reassign(1, 1));
         assertRejected(ErrorReason.UNKNOWN_BROKER, reassign(1, 9));
         assertRejected(ErrorReason.UNKNOWN_BROKER, reassign(1, 5));
         assertRejected(ErrorReason.TOO_FEW_BROKERS, reassign(1, 6));
@@ -512,5 +512,27 @@ class CommandEvaluatorTest {
                 assertThrows(FailureException.class, () -> execute(own))
                         .failure()
                         .reason());
+    }
+
+    @Test
+    void aCancellationKeepsTheNewReplicaUntilTheLeaderReportsAgain() throws FailureException {
+        execute(new CreateTopic("logs", 0, 0, Map.of(), false, List.of(List.of(1))));
+        execute(reassign(2));
+        List<ReplicaId> moved = image.targetReplicas(onlyPartition());
+        var lateReport = new ControllerCommand.ReportReplicas(
+                onlyPartition().group(), onlyPartition().assignmentEpoch(), moved);
+        var cancel = new ControllerCommand.CancelReassignment("logs", 0);
+        execute(cancel);
+        execute(lateReport);
+        assertEquals(List.of(1), onlyPartition().brokers());
+        assertTrue(image.placedReplicas(onlyPartition()).containsAll(moved));
+        assertRejected(ErrorReason.NO_REASSIGNMENT_IN_PROGRESS, cancel);
+
+        execute(new ControllerCommand.FenceDirectories(onlyPartition().replicas()));
+        execute(reassign(2));
+        assertRejected(ErrorReason.INVALID_REPLICA_ASSIGNMENT, cancel);
+        assertRejected(
+                ErrorReason.INVALID_REPLICA_ASSIGNMENT,
+                new CreateTopic("minority", 0, 0, Map.of(), false, List.of(List.of(1, 2))));
     }
 }

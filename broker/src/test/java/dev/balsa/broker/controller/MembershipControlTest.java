@@ -381,13 +381,26 @@ class MembershipControlTest {
     }
 
     @Test
+    void cancellingAllMovesRestoresTheReplicationFactorThatAReassignmentChanged() throws FailureException {
+        addBrokers("", "", "");
+        create("t", 1, 3);
+        var resizing = ControllerCommand.Resizing.PERMANENT;
+        execute(new ControllerCommand.ReassignPartition("t", 0, List.of(1), false, resizing, false));
+        assertEquals(1, CommandEvaluator.requireTopic(image, "t").replicationFactor());
+
+        request(new MembershipRequest.CancelMoves());
+        execute(new ControllerCommand.AddPartitions("t", 2));
+        assertEquals(List.of(3, 3), assignments("t").stream().map(List::size).toList());
+    }
+
+    @Test
     void resizedInternalTopicNoLongerGrows() throws FailureException {
         addBrokers("", "", "");
-        execute(new ControllerCommand.CreateInternalTopic("__internal", 4, 0));
-        request(new MembershipRequest.ChangeReplicationFactor("__internal", 1, KEEP));
+        execute(new ControllerCommand.CreateInternalTopic("__groups", 4, 0));
+        request(new MembershipRequest.ChangeReplicationFactor("__groups", 1, KEEP));
         settle(new Random(1));
         addBrokers("");
-        assertTrue(assignments("__internal").stream().allMatch(brokers -> brokers.size() == 1));
+        assertTrue(assignments("__groups").stream().allMatch(brokers -> brokers.size() == 1));
     }
 
     @Test

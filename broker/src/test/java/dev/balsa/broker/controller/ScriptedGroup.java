@@ -1,6 +1,7 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.testing.FakeLog;
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.EntryFactory;
@@ -169,7 +170,7 @@ final class ScriptedGroup implements RaftGroup {
     }
 
     @Override
-    public void transfer(@Nullable ReplicaId target, TransferCallback done) {
+    public void transfer(@Nullable ReplicaId target, CampaignReason reason, TransferCallback done) {
         throw new UnsupportedOperationException();
     }
 
@@ -205,7 +206,8 @@ final class ScriptedGroup implements RaftGroup {
                 0,
                 0,
                 true,
-                Configuration.EMPTY);
+                Configuration.EMPTY,
+                CampaignReason.UNKNOWN);
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -15,6 +16,7 @@ import dev.balsa.broker.security.access.Acl;
 import dev.balsa.broker.security.access.AclFilter;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Quota;
+import dev.balsa.broker.security.access.QuotaEntity;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
@@ -23,7 +25,7 @@ import dev.balsa.broker.security.access.SecurityImage;
 import dev.balsa.common.error.ErrorReason;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.IntFunction;
@@ -72,14 +74,60 @@ class SecurityControlTest {
 
     @Test
     void aRateFallsBackToTheDefaultOfItsDirection() throws FailureException {
-        decide(new SecurityRequest.SetQuota("User:*", OptionalLong.of(2_000), OptionalLong.of(3_000)));
-        decide(new SecurityRequest.SetQuota("User:a", OptionalLong.of(4_000), OptionalLong.of(5_000)));
-        decide(new SecurityRequest.SetQuota("User:a", OptionalLong.empty(), OptionalLong.of(0)));
-        assertEquals(4_000, image.security().bytesPerSecond("User:a", Quota.Direction.PRODUCE));
-        assertEquals(3_000, image.security().bytesPerSecond("User:a", Quota.Direction.FETCH));
-        assertRejected(
-                ErrorReason.INVALID_REQUEST,
-                new SecurityRequest.SetQuota("User:a", OptionalLong.of(-1), OptionalLong.empty()));
+        decide(set(new Quota("User:*", 2_000, 3_000)));
+        decide(set(new Quota("User:a", 4_000, 5_000)));
+        decide(remove(QuotaEntity.ofPrincipal("User:a"), Quota.Direction.FETCH));
+
+        assertEquals(4_000, rate(Quota.Direction.PRODUCE));
+        assertEquals(3_000, rate(Quota.Direction.FETCH));
+        assertRejected(ErrorReason.INVALID_REQUEST, set(new Quota("User:a", -1, 0)));
+    }
+
+    @Test
+    void quotasHaveKafkasPrecedence() throws FailureException {
+        String any = QuotaEntity.DEFAULT;
+        List<QuotaEntity> order = List.of(
+                new QuotaEntity("a", "c", null),
+                new QuotaEntity("a", any, null),
+                new QuotaEntity("a", null, null),
+                new QuotaEntity(any, "c", null),
+                new QuotaEntity(any, any, null),
+                new QuotaEntity(any, null, null),
+                new QuotaEntity(null, "c", null),
+                new QuotaEntity(null, any, null));
+        for (QuotaEntity entity : order) {
+            decide(set(new Quota(entity, Map.of("producer_byte_rate", 1.0 + order.indexOf(entity)))));
+        }
+        for (QuotaEntity entity : order) {
+            assertEquals(1 + order.indexOf(entity), rate(Quota.Direction.PRODUCE));
+            decide(remove(entity, Quota.Direction.PRODUCE));
+        }
+        assertEquals(SecurityImage.EMPTY, image.security());
+    }
+
+    @Test
+    void baselineLevelHasOnlyTheRatesOfPrincipals() throws FailureException {
+        apply(List.of(new MetadataRecord.FeatureLevelRaised(FeatureLevel.BASELINE)));
+        Quota rates = new Quota("User:*", 2_000, 0);
+        assertEquals("quota/User:*", rates.key());
+        assertEquals(0, decide(new SecurityRequest.AlterQuota(rates, Set.of(), true)));
+        for (Quota newer : List.of(
+                new Quota(new QuotaEntity(null, "c", null), rates.values()),
+                new Quota(rates.entity(), Map.of("request_percentage", 1.0)))) {
+            assertRejected(ErrorReason.UNSUPPORTED_VERSION, new SecurityRequest.AlterQuota(newer, Set.of(), true));
+        }
+    }
+
+    private static SecurityRequest set(Quota quota) {
+        return new SecurityRequest.AlterQuota(quota, Set.of(), false);
+    }
+
+    private static SecurityRequest remove(QuotaEntity entity, Quota.Direction direction) {
+        return new SecurityRequest.AlterQuota(new Quota(entity, Map.of()), Set.of(direction.key()), false);
+    }
+
+    private long rate(Quota.Direction direction) {
+        return image.security().applicableQuota("a", "c", direction).bytesPerSecond(direction);
     }
 
     @Test
@@ -95,8 +143,8 @@ class SecurityControlTest {
     void quotasHaveALimit() throws FailureException {
         exhaust(
                 Limit.QUOTAS,
-                id -> new SecurityRequest.SetQuota("User:" + id, OptionalLong.of(2_000), OptionalLong.empty()),
-                new SecurityRequest.SetQuota("User:0", OptionalLong.of(0), OptionalLong.empty()));
+                id -> set(new Quota("User:" + id, 2_000, 0)),
+                remove(QuotaEntity.ofPrincipal("User:0"), Quota.Direction.PRODUCE));
     }
 
     private void exhaust(Limit limit, IntFunction<SecurityRequest> set, SecurityRequest deleteOne)

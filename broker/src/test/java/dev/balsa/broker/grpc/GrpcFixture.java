@@ -3,6 +3,9 @@ package dev.balsa.broker.grpc;
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.fetch.FetchApi;
+import dev.balsa.broker.api.fetch.FetchSessions;
+import dev.balsa.broker.api.fetch.ReplicaSelector;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.produce.ProduceApi;
@@ -13,6 +16,8 @@ import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.testing.OpenAccess;
@@ -46,6 +51,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
 
     final ReplicaFixture world;
     final ByteBudget budget;
+    final ProduceApi produceApi;
 
     private final ClientConnections connections;
     /** If set, thrown by every leader lookup. */
@@ -62,6 +68,8 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
     final Channel channel;
     private long nextProducerId = 1_000;
 
+    volatile int featureLevel = FeatureLevel.LATEST;
+
     GrpcFixture() throws IOException {
         this(new ReplicaFixture(), ClientMemory.withDefaults());
     }
@@ -73,7 +81,7 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
         BrokerIdentity identity = new BrokerIdentity(CLUSTER, 1);
         ProducerIds ids = () -> CompletableFuture.completedFuture(nextProducerId++);
         PartitionRouter router = new PartitionRouter(1, this, world.replicas, RequestObserver.NONE);
-        ProduceApi produceApi = new ProduceApi(
+        this.produceApi = new ProduceApi(
                 router,
                 ids,
                 new WriteValidation(
@@ -87,11 +95,21 @@ final class GrpcFixture implements AutoCloseable, LeaderLookup, BrokerChannels {
                 budget,
                 world.clock,
                 OpenAccess.control(),
-                OpenAccess.quotas());
-        FetchApi fetchApi = new FetchApi(router, world.clock, Runnable::run, OpenAccess.control(), OpenAccess.quotas());
+                OpenAccess.quotas(),
+                Interception.NONE,
+                () -> featureLevel);
+        FetchApi fetchApi = new FetchApi(
+                router,
+                world.clock,
+                Runnable::run,
+                OpenAccess.control(),
+                OpenAccess.quotas(),
+                Interception.NONE,
+                new FetchSessions(0, () -> 1, world.clock, (_, _) -> {}));
         channel = serve(
                 new ProduceService(identity, produceApi, this, () -> Instant.ofEpochMilli(world.clock.millis())),
-                new FetchService(identity, fetchApi, this, Runnable::run));
+                new FetchService(
+                        identity, fetchApi, new ReplicaSelector(() -> MetadataImage.EMPTY, true), this, Runnable::run));
         routes.put(id("orders", 0), known(1, LeaderAddress.UNKNOWN));
     }
 

@@ -6,15 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.memory.ClientMemory;
-import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.TimestampType;
+import dev.balsa.broker.partition.fetch.Isolation;
+import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.BatchValidator;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.common.compression.CompressionLevels;
 import dev.balsa.common.compression.Compressors;
+import dev.balsa.common.compression.Recompressor;
 import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.BatchStamp;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.PayloadCompressor;
@@ -43,6 +46,7 @@ import dev.balsa.proto.v1.RecordFormat;
 import dev.balsa.proto.v1.RecordList;
 import dev.balsa.proto.v1.SubscribeRequest;
 import dev.balsa.proto.v1.SubscribeResponse;
+import dev.balsa.testing.Copy;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -127,10 +131,7 @@ class RecordPathTest {
 
     @Test
     void rejectsWhatReadersCannotHold() {
-        assertRejected(
-                "RECORD_TOO_LARGE",
-                "record 0",
-                encoded(batch(CompressionType.ZSTD, RecordBatch.MAX_RECORD_BYTES, NOW_MS)));
+        assertRejected("RECORD_TOO_LARGE", "record 0", encoded(batch(CompressionType.ZSTD, 16 << 20, NOW_MS)));
         RecordBatchBuilder builder = new RecordBatchBuilder(0);
         builder.append(
                 NOW_MS,
@@ -276,7 +277,10 @@ class RecordPathTest {
             value = CompressionType.class,
             names = {"NONE", "LZ4"})
     void logAppendTimeReplacesTimestamps(CompressionType codec) throws Exception {
-        world.policy = new ProducePolicy(1 << 20, TimestampType.LOG_APPEND_TIME, 0, new CleanupPolicy(true, false));
+        world.policy = Copy.of(Batches.POLICY)
+                .with(ProducePolicy::timestampType, TimestampType.LOG_APPEND_TIME)
+                .with(ProducePolicy::maxTimestampAheadMs, 0L)
+                .build();
         PartitionWriteResult result = append(encoded(batch(codec, 500, 5, 2 * NOW_MS)));
         var type = dev.balsa.proto.v1.TimestampType.TIMESTAMP_TYPE_LOG_APPEND_TIME;
         assertEquals(type, result.getAppended().getTimestampType());
@@ -318,6 +322,96 @@ class RecordPathTest {
                 "INVALID_REQUEST",
                 "epoch",
                 first.toBuilder().setProducer(producer.setProducerEpoch(65_536)).build());
+    }
+
+    @ParameterizedTest
+    @EnumSource(CompressionType.class)
+    void recompressesFromEveryCodecAndKeepsTheProducer(CompressionType target) throws Exception {
+        recompressTo(target);
+        int offset = 0;
+        for (CompressionType codec : CompressionType.values()) {
+            ByteBuffer sent = batch(codec, 150_000, NOW_MS, NOW_MS + 1);
+            BatchStamp.producer(sent, new ProducerStamp(7, (short) 0, offset, false));
+            append(encoded(sent));
+            assertTrue(append(encoded(sent)).getAppended().getDuplicate());
+            assertEquals(target, stored(offset).compressionType());
+            assertEquals(
+                    List.of(value(0, 150_000), value(1, 150_000)),
+                    records(offset).stream().map(Record::getValue).toList());
+            offset += 2;
+        }
+        append(plain("plain"));
+        assertEquals(target, stored(offset).compressionType());
+        assertEquals(0, rpc.budget.usedBytes());
+    }
+
+    @Test
+    void recompressedBatchMustFitTheTopicAndTheBudget() throws IOException {
+        stop();
+        start(ClientMemory.of(500_000, ClientMemory.DEFAULT_BYTES, ClientMemory.DEFAULT_BYTES));
+        recompressTo(CompressionType.NONE);
+        assertRejected("RECORD_TOO_LARGE", "compression.type", encoded(batch(CompressionType.ZSTD, 1 << 20, NOW_MS)));
+        assertRejected("THROTTLED", "in flight", encoded(batch(CompressionType.ZSTD, 600_000, NOW_MS)));
+    }
+
+    private void recompressTo(CompressionType codec) {
+        world.policy = Copy.of(Batches.POLICY)
+                .with(ProducePolicy::compression, new Recompressor(codec, new CompressionLevels(9, 17, 22)))
+                .build();
+    }
+
+    @Test
+    void limitsTheDecompressedSizeOfARecord() {
+        world.policy = Copy.of(Batches.POLICY)
+                .with(ProducePolicy::maxDecompressedBytes, 500)
+                .build();
+        append(encoded(batch(CompressionType.NONE, 500, NOW_MS)));
+        append(encoded(batch(CompressionType.GZIP, 490, NOW_MS, NOW_MS)));
+        assertRejected(
+                "INVALID_RECORD", "max.decompressed.message.bytes", encoded(batch(CompressionType.GZIP, 500, NOW_MS)));
+    }
+
+    @Test
+    void limitsTimestampsInThePast() {
+        world.policy = Copy.of(Batches.POLICY)
+                .with(ProducePolicy::maxTimestampBehindMs, 10L)
+                .build();
+        append(encoded(batch(CompressionType.NONE, 5, NOW_MS - 10)));
+        assertRejected(
+                "INVALID_TIMESTAMP",
+                "message.timestamp.before.max.ms",
+                encoded(batch(CompressionType.GZIP, 500, NOW_MS, NOW_MS - 11)));
+    }
+
+    @Test
+    void findsTheLargestTimestampInOneReadUnlessItIsDeleted() {
+        List<Long> found = new ArrayList<>();
+        Runnable search = () -> world.replica.offsetOfMaxTimestamp(
+                Isolation.READ_UNCOMMITTED,
+                match -> found.add(match.map(TimestampMatch::offset).orElse(-1L)),
+                failure -> {
+                    throw new AssertionError(failure);
+                });
+        search.run();
+        settle();
+        append(encoded(batch(CompressionType.NONE, 5, 100, 900, 300)));
+        append(encoded(batch(CompressionType.NONE, 5, 301, 301)));
+        search.run();
+        settle();
+        world.group.storeTo(world.group.status().lastIndex());
+        search.run();
+        world.group.run();
+        world.coldReads.remove().run();
+        world.group.run();
+        assertEquals(List.of(-1L, 1L, 1L), found);
+
+        world.replica.deleteRecords(2, _ -> {}, failure -> {
+            throw new AssertionError(failure);
+        });
+        settle();
+        search.run();
+        settle();
+        assertEquals(3, found.getLast());
     }
 
     private static ByteString value(int index, int sizeBytes) {

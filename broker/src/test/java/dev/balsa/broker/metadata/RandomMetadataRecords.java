@@ -13,6 +13,7 @@ import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.AclPermission;
 import dev.balsa.broker.security.access.PatternType;
 import dev.balsa.broker.security.access.Quota;
+import dev.balsa.broker.security.access.QuotaEntity;
 import dev.balsa.broker.security.access.ResourceType;
 import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
@@ -39,7 +40,7 @@ public final class RandomMetadataRecords {
     /** The records of one entry; never empty. */
     public List<MetadataRecord> next(MetadataImage image) {
         return switch (random.nextInt(10)) {
-            case 9 -> List.of(security(), security());
+            case 9 -> List.of(security(), security(), dynamicConfigs());
             case 0 -> List.of(broker());
             case 1 -> List.of(new ProducerIdsAllocated(image.nextProducerId(), 1 + random.nextInt(1_000), 1));
             case 2 ->
@@ -90,7 +91,12 @@ public final class RandomMetadataRecords {
                         PatternType.values()[random.nextInt(2)],
                         AclOperation.READ,
                         AclPermission.values()[random.nextInt(2)]);
-            case 2 -> new Quota("User:" + name, random.nextLong(1L << 40), random.nextLong(1L << 40));
+            case 2 ->
+                random.nextBoolean()
+                        ? new Quota(
+                                new QuotaEntity(random.nextBoolean() ? name : null, QuotaEntity.DEFAULT, null),
+                                Map.of("request_percentage", random.nextDouble()))
+                        : new Quota("User:" + name, random.nextLong(1L << 40), random.nextLong(1L << 40));
             default -> new SecurityEntry.Bootstrapped(name);
         };
         return new MetadataRecord.SecurityChanged(entry, random.nextInt(3) == 0);
@@ -106,7 +112,17 @@ public final class RandomMetadataRecords {
                 host + ":" + random.nextInt(65_536),
                 host + ":1",
                 random.nextBoolean() ? "" : "r" + random.nextInt(3),
-                random.nextInt(4) == 0));
+                random.nextInt(4) == 0,
+                FeatureRange.SUPPORTED,
+                "",
+                random.nextBoolean() ? Map.of() : Map.of("log.retention.hours", "" + id)));
+    }
+
+    private MetadataRecord dynamicConfigs() {
+        ConfigScope scope = List.of(ConfigScope.CLUSTER, ConfigScope.broker(3), ConfigScope.group("3"))
+                .get(random.nextInt(3));
+        return new MetadataRecord.ConfigsChanged(
+                scope, new TreeMap<>(random.nextBoolean() ? Map.of() : Map.of("option", "" + random.nextInt())));
     }
 
     private List<MetadataRecord> topic(MetadataImage image) {

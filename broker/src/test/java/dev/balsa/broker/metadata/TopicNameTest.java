@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Topic name validation, and the escaping of invalid names in error messages. */
 class TopicNameTest {
     @ParameterizedTest
-    @ValueSource(strings = {"a", "orders", "Orders.v1_2-x", "...", "0", "__offsets"})
+    @ValueSource(strings = {"a", "orders", "Orders.v1_2-x", "...", "0", "__groups"})
     void legalNamesPass(String name) {
         assertDoesNotThrow(() -> TopicName.check(name));
     }
@@ -53,7 +53,7 @@ class TopicNameTest {
 
     @Test
     void internalNamesAreNotForUsers() {
-        assertThrows(FailureException.class, () -> TopicName.checkForUsers("__offsets"));
+        assertThrows(FailureException.class, () -> TopicName.checkForUsers("__groups"));
         assertDoesNotThrow(() -> TopicName.checkForUsers("_offsets"));
     }
 

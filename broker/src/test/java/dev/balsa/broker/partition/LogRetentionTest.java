@@ -9,6 +9,8 @@ import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.Acks;
+import dev.balsa.broker.replication.retention.ControlLog;
+import dev.balsa.broker.replication.retention.LogRetention;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.FakeLogMaintenance;
@@ -23,6 +25,7 @@ import dev.balsa.raft.log.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Retention in a partition replica: control entries, segment pinning and the effect on reads. */
@@ -65,6 +68,44 @@ class LogRetentionTest {
         tickAfterMs(sleepNanos / 1_000_000);
 
         assertEquals(Long.MAX_VALUE, fixture.group.nextTick(fixture.clock).delayNanos());
+    }
+
+    @Test
+    void idleLeaderSkipsChecksOnlyWhileNothingExpiresSoon() {
+        long checkMs = TestRetention.SETTINGS.checkIntervalMs();
+        fixture.group.leadReady(1);
+        append(5);
+        fixture.retention.policy(
+                new RetentionPolicy(40 * checkMs, -1, FakeLogMaintenance.SEGMENT_BYTES, 100 * checkMs));
+        maintenance.closedSegment(3, fixture.clock.millis());
+        LogRetention retention = new LogRetention(
+                fixture.group,
+                fixture.group.log(),
+                new ControlLog() {
+                    @Override
+                    public boolean isIdle() {
+                        return true;
+                    }
+
+                    @Override
+                    public void append(EntryKind kind, byte[] payload) {
+                        throw new AssertionError("nothing has expired");
+                    }
+                },
+                fixture.retention.dependencies(fixture.clock),
+                LogRetention.Compaction.NONE);
+        LongSupplier sleepMs = () -> {
+            retention.tick(fixture.clock.nanos());
+            return retention.sleepNanos(fixture.clock.nanos()) / 1_000_000;
+        };
+        assertEquals(30 * checkMs, sleepMs.getAsLong());
+
+        fixture.group.storeTo(fixture.group.entries().size());
+        assertEquals(checkMs, sleepMs.getAsLong(), "the log has changed since the check");
+
+        maintenance.closedSegment(3, fixture.clock.millis());
+        fixture.clock.advanceMs(30 * checkMs);
+        assertEquals(checkMs, sleepMs.getAsLong(), "a segment expires soon");
     }
 
     // ---- control entries ----

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.Acks;
@@ -25,7 +24,6 @@ class QueueingTest {
 
     /** Limits: 8 KiB queued, 4 KiB uncommitted, 2 KiB per proposal. */
     private static final PartitionSettings SMALL = Copy.of(PartitionSettings.DEFAULT)
-            .with(PartitionSettings::maxBatchBytes, 4 * KIB)
             .with(PartitionSettings::maxQueuedBytes, 8 * KIB)
             .with(PartitionSettings::maxUncommittedBytes, 4 * KIB)
             .with(PartitionSettings::maxProposalBytes, 2 * KIB)
@@ -108,16 +106,6 @@ class QueueingTest {
     }
 
     @Test
-    void oversizedBatchErrorNamesTheLimitAndItsOption() {
-        ReplicaFixture limited = new ReplicaFixture(SMALL.with(500, SMALL.producerExpiryMs()));
-        limited.group.leadReady(1);
-        Failure failure = limited.produce(Batches.large(KIB), Acks.QUORUM).failure();
-        assertEquals(ErrorReason.RECORD_TOO_LARGE, failure.reason());
-        assertTrue(failure.message().contains(BrokerKeys.JOURNAL_FILE_BYTES.name()), failure.message());
-        assertEquals("500", failure.metadata().get("max_message_bytes"));
-    }
-
-    @Test
     void failedPipelineRejectsBatchesUntilResumed() {
         fixture.group.leadReady(1);
         WritePipeline pipeline = new WritePipeline();
@@ -142,12 +130,12 @@ class QueueingTest {
     void pipelineIsCheckedOnDequeue() {
         fixture.group.leadReady(1);
         WritePipeline pipeline = new WritePipeline();
-        Produced first = fixture.submit(Batches.large(5 * KIB), Acks.QUORUM, pipeline, false);
+        Produced first = fixture.submit(Batches.of(7, 0, 5, 1), Acks.QUORUM, pipeline, false);
         Produced second = fixture.submit(Batches.plain("b"), Acks.QUORUM, pipeline, false);
         Produced other = fixture.submit(Batches.plain("c"), Acks.QUORUM, new WritePipeline(), false);
         fixture.group.run();
         fixture.group.commitAll();
-        assertEquals(ErrorReason.RECORD_TOO_LARGE, first.failure().reason());
+        assertEquals(ErrorReason.UNKNOWN_PRODUCER, first.failure().reason());
         assertEquals(ErrorReason.STREAM_PARTITION_FAILED, second.failure().reason());
         assertEquals(0, other.appended().baseOffset());
     }

@@ -11,6 +11,7 @@ import dev.balsa.broker.partition.fetch.CommitWaiter;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadPath;
+import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.Acks;
@@ -29,6 +30,8 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Reads return only committed records, from memory or segments, and only on a leader with a valid lease. */
 class ReadTest {
@@ -59,7 +62,7 @@ class ReadTest {
         assertEquals("3", uncommitted.metadata().get("log_end_offset"));
     }
 
-    /** Followers serve no reads, so their writes need not stay cached. */
+    /** The writes of a follower without readers need not stay cached. */
     @Test
     void onlyLeaderLogExpectsReaders() {
         fixture.group.leadReady(1);
@@ -78,6 +81,20 @@ class ReadTest {
         ResultCaptor<ReadOutcome> read = fixture.read(0);
         fixture.runColdReads();
         assertEquals(List.of(0L), baseOffsets(found(read)));
+    }
+
+    @Test
+    void onlyReadsFarBehindUseTheBacklogPool() {
+        fixture.group.leadReady(1);
+        append("a", "b", "c", "d");
+        fixture.group.commitAll();
+        fixture.group.storeTo(4);
+        fixture.group.log().sizeBytes = 5 << 20;
+        fixture.read(1);
+        assertEquals(1, fixture.coldReads.size());
+        assertEquals(0, fixture.backlogReads);
+        fixture.read(0);
+        assertEquals(1, fixture.backlogReads);
     }
 
     @Test
@@ -277,6 +294,28 @@ class ReadTest {
         assertEquals(List.of("passed"), events);
     }
 
+    /** Followers with full disks respond to heartbeats, but store records only ahead of a control entry. */
+    @ParameterizedTest
+    @EnumSource(names = {"LEADER", "QUORUM"})
+    void barrierWaitsForStalledRecordsOnlyIfTheyWereAcknowledged(Acks acks) {
+        fixture.group.leadReady(1);
+        fixture.produce(Batches.plain("dropped by the followers"), acks);
+        fixture.group.durableAll();
+        List<String> events = new ArrayList<>();
+        fixture.replica.awaitBarrier(
+                fixture.clock.inMs(5_000), () -> events.add("passed"), failure -> events.add("" + failure.reason()));
+        fixture.group.run();
+        for (int i = 0; i < 8; i++) {
+            fixture.clock.advanceMs(100);
+            fixture.group.tick(fixture.clock);
+            fixture.group.acknowledgeHeartbeat();
+        }
+        assertEquals(acks == Acks.LEADER ? List.of() : List.of("passed"), events);
+        assertEquals(acks == Acks.LEADER ? 3 : 2, fixture.group.status().lastIndex(), "one no-op, and only if needed");
+        fixture.group.commitAll();
+        assertEquals(List.of("passed"), events);
+    }
+
     @Test
     void barrierTimesOutWithoutQuorum() {
         fixture.group.leadReady(1);
@@ -320,7 +359,7 @@ class ReadTest {
                 new CommittedProducers(1, ProducerStateStore.Saved.NONE, _ -> null),
                 PartitionSettings.DEFAULT,
                 full.clock,
-                rejecting);
+                ReadPools.of(rejecting));
         full.group.entries().forEach(reads::onCommitted);
         reads.offsetForTimestamp(0, Isolation.READ_UNCOMMITTED, offset -> {}, failures::add);
         assertEquals(ErrorReason.THROTTLED, failures.getFirst().reason());

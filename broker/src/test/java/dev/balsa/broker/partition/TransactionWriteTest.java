@@ -325,7 +325,6 @@ class TransactionWriteTest {
     private static PartitionSettings withMaxOpen(int maxOpen) {
         PartitionSettings base = PartitionSettings.DEFAULT;
         return Copy.of(PartitionSettings.DEFAULT)
-                .with(PartitionSettings::maxBatchBytes, base.maxBatchBytes())
                 .with(PartitionSettings::maxQueuedBytes, base.maxQueuedBytes())
                 .with(PartitionSettings::maxUncommittedBytes, base.maxUncommittedBytes())
                 .with(PartitionSettings::maxProposalBytes, base.maxProposalBytes())

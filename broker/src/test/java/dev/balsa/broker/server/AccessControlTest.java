@@ -11,6 +11,7 @@ import static dev.balsa.client.admin.AclBinding.Operation.WRITE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -43,6 +44,7 @@ import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.serialization.ByteArrayDeserializer;
 import dev.balsa.client.serialization.ByteArraySerializer;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
+import dev.balsa.proto.v1.FetchResponse;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.FetchedData;
 import dev.balsa.proto.v1.GroupServiceGrpc;
@@ -70,6 +72,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -142,6 +146,31 @@ class AccessControlTest {
         }
 
         calls.forEach(call -> assertEquals(Set.of(reason), call.errors()));
+    }
+
+    @Test
+    void fetchSessionNeverHoldsADeniedTopic() {
+        List<AclBinding> acls = List.of(topic("session", READ, "idle"));
+        cluster.addUser("session", acls);
+        String idle = "partitions {target {topic: 'idle'}} ";
+        String secret = "partitions {target {topic: 'secret'}} ";
+        int leader = cluster.leader("idle");
+        Function<String, RecordedCall<?, FetchResponse>> fetch = request ->
+                cluster.call(leader, "session", FetchServiceGrpc.getFetchMethod(), "no_forward: true " + request);
+        Supplier<String> open = () -> {
+            int id = fetch.apply(idle + "session {}").response().getSessionId();
+            assertNotEquals(0, id);
+            return "max_wait_ms: 30000 session {epoch: 1 id: " + id + "}";
+        };
+        Set<String> lost = Set.of("FETCH_SESSION_NOT_FOUND");
+        assertEquals(0, fetch.apply(idle + secret + "session {}").response().getSessionId());
+        assertEquals(lost, fetch.apply(secret + open.get()).errors());
+
+        var waiting = fetch.apply(open.get());
+        String later = open.get();
+        security.deleteAcls(acls);
+        assertEquals(lost, waiting.errors());
+        assertEquals(lost, fetch.apply(later).errors());
     }
 
     @Test
@@ -277,8 +306,7 @@ class AccessControlTest {
                 .broker(1)
                 .api()
                 .relay()
-                .forProtocol(PrincipalEcho.PROTOCOL)
-                .send(TestContext.forwarded(principal), 2, new byte[0], LONG.toNanos())
+                .send(TestContext.forwarded(principal), 2, PrincipalEcho.PROTOCOL, new byte[0], LONG.toNanos())
                 .join();
         assertEquals(PrincipalEcho.describe(principal), new String(response, StandardCharsets.UTF_8));
     }
@@ -406,6 +434,15 @@ class AccessControlTest {
                 cluster.call(1, "stranger", TopicServiceGrpc.getListTopicsMethod(), "")
                         .errors());
 
+        assertEquals(
+                Set.of("TOPIC_AUTHORIZATION_FAILED"),
+                cluster.callOverHttp(2, "audited", TopicServiceGrpc.getDeleteTopicMethod(), "name: 'idle'")
+                        .errors());
+        assertEquals(
+                Set.of("CREDENTIALS_INVALID"),
+                cluster.callOverHttp(2, "stranger", TopicServiceGrpc.getListTopicsMethod(), "")
+                        .errors());
+
         String events;
         synchronized (audit) {
             events = audit.list.stream()
@@ -417,6 +454,7 @@ class AccessControlTest {
                 "'action':'CreateAcl','entry':'ALLOW User:audited from * READ on LITERAL TOPIC open'",
                 "'action':'SetUser','entry':'ScramUser[name=audited,",
                 "{'event':'denied','principal':'User:audited','host':'127.0.0.1','listener':'grpc','operation':'DELETE'",
+                "'principal':'User:audited','host':'127.0.0.1','listener':'http','operation':'DELETE'",
                 "{'event':'login-failed','principal':'User:stranger'")) {
             assertTrue(events.contains(expected), () -> expected + " in " + events);
         }

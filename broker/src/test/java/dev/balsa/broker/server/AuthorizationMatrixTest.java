@@ -24,7 +24,9 @@ import dev.balsa.client.admin.AclBinding.Operation;
 import dev.balsa.client.admin.AclBinding.ResourceType;
 import dev.balsa.client.admin.NewTopic;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GroupServiceGrpc;
+import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
 import io.grpc.Metadata;
@@ -93,6 +95,7 @@ class AuthorizationMatrixTest {
             atLeader("ProduceStream", "writes {target {topic: 'orders'} records {records {value: 'v'}}}", topic(WRITE)),
             rule("Fetch", "partitions {target {topic: 'orders'}}", topic(READ)),
             rule("Subscribe", "target {topic: 'orders'} until_end: true", topic(READ)),
+            rule("SearchRecords", "topic: 'orders'", topic(READ)),
             rule("ListOffsets", "partitions {target {topic: 'orders'} latest: true}", topic(DESCRIBE)),
             either("CreateTopic", "name: 'orders'", topic(CREATE)),
             either("CreateTopic", "name: 'orders'", cluster(CREATE)),
@@ -106,6 +109,9 @@ class AuthorizationMatrixTest {
                     topic(ALTER_CONFIGS)),
             rule("TransferLeadership", "target {topic: 'orders'} to_broker: 99", cluster(ALTER)),
             rule("ReassignPartition", "target {topic: 'orders'} replicas: 99", cluster(ALTER)),
+            rule("CancelReassignment", "target {topic: 'orders'}", cluster(ALTER)),
+            rule("ElectLeaders", "partitions {topic: 'absent'}", cluster(ALTER)),
+            rule("DescribeQuorum", "", cluster(DESCRIBE)),
             rule("DeleteRecords", "target {topic: 'orders'}", topic(DELETE)),
             rule("FindCoordinator", "group: 'billing'", group(DESCRIBE)),
             rule(
@@ -115,6 +121,7 @@ class AuthorizationMatrixTest {
                     topic(DESCRIBE)),
             rule("LeaveGroup", "group: 'billing' member_id: 'absent'", group(READ)),
             listing("ListGroups", "", group(DESCRIBE)),
+            rule("ListGroups", "topic: 'orders' include_lag: true", topic(DESCRIBE)),
             rule("DescribeGroup", "group: 'billing'", group(DESCRIBE), topic(DESCRIBE)),
             rule("GetGroupLag", "group: 'billing'", group(DESCRIBE)),
             rule("DeleteGroup", "group: 'absent'", new Right(DELETE, ResourceType.GROUP, "absent")),
@@ -150,13 +157,20 @@ class AuthorizationMatrixTest {
             listing("ListTransactions", "", id(DESCRIBE)),
             rule("DescribeTransaction", "transactional_id: 'payments'", id(DESCRIBE)),
             rule("AbortTransaction", "transactional_id: 'payments'", id(WRITE)),
+            rule("DescribeProducers", "target {topic: 'orders'}", topic(READ)),
+            either("AbortOpenTransaction", "target {topic: 'orders'}", cluster(ALTER)),
+            either("AbortOpenTransaction", "target {topic: 'orders'}", cluster(Operation.CLUSTER_ACTION)),
             rule("DescribeReplication", "topic: 'orders'", topic(DESCRIBE)),
             rule("GetCluster", "", cluster(DESCRIBE)),
+            rule("GetActivity", "", cluster(DESCRIBE)),
+            rule("ListElections", "", cluster(DESCRIBE)),
             rule("ListReplicas", "", cluster(DESCRIBE)),
             rule("ListDataDirectories", "", cluster(DESCRIBE)),
             rule("GetFeatures", "", cluster(DESCRIBE)),
             rule("GetMembership", "", cluster(DESCRIBE)),
             rule("ListFaults", "", cluster(DESCRIBE)),
+            rule("ListFaults", "broker_id: 2", cluster(DESCRIBE)),
+            rule("ListReplicas", "broker_id: 2", cluster(DESCRIBE)),
             rule("ListUsers", "", cluster(DESCRIBE)),
             rule("ListAcls", "", cluster(DESCRIBE)),
             rule("CheckStop", "broker_ids: 1", cluster(DESCRIBE)),
@@ -172,6 +186,9 @@ class AuthorizationMatrixTest {
             rule("RecoverCluster", "", cluster(ALTER)),
             rule("InjectFault", "", cluster(ALTER)),
             rule("HealFaults", "", cluster(ALTER)),
+            rule("ForceRebalance", "", cluster(ALTER)),
+            rule("ExpireMember", "", cluster(ALTER)),
+            rule("MoveCoordinator", "", cluster(ALTER)),
             rule("SetUser", "name: 'unused' password: 'p'", cluster(ALTER)),
             rule("DeleteUser", "name: 'absent'", cluster(ALTER)),
             rule(
@@ -183,6 +200,17 @@ class AuthorizationMatrixTest {
                     "filters {principal: 'User:unused' resource_type: ACL_RESOURCE_TYPE_CLUSTER operation: ACL_OPERATION_TYPE_DESCRIBE}",
                     cluster(ALTER)),
             rule("SetQuota", "quota {principal: 'User:unused'}", cluster(ALTER_CONFIGS)),
+            rule("DescribeConfigs", "type: CONFIG_RESOURCE_TYPE_TOPIC name: 'orders'", topic(DESCRIBE_CONFIGS)),
+            rule("DescribeConfigs", "type: CONFIG_RESOURCE_TYPE_GROUP name: 'billing'", group(DESCRIBE_CONFIGS)),
+            rule("DescribeConfigs", "type: CONFIG_RESOURCE_TYPE_BROKER", cluster(DESCRIBE_CONFIGS)),
+            rule("AlterConfigs", "type: CONFIG_RESOURCE_TYPE_TOPIC name: 'orders'", topic(ALTER_CONFIGS)),
+            rule("AlterConfigs", "type: CONFIG_RESOURCE_TYPE_GROUP name: 'billing'", group(ALTER_CONFIGS)),
+            rule("AlterConfigs", "type: CONFIG_RESOURCE_TYPE_BROKER", cluster(ALTER_CONFIGS)),
+            rule("AlterConfigs", "type: CONFIG_RESOURCE_TYPE_BROKER_LOGGER name: '1'", cluster(ALTER_CONFIGS)),
+            rule("ListConfigResources", "type: CONFIG_RESOURCE_TYPE_TOPIC", cluster(DESCRIBE_CONFIGS)),
+            rule("AlterClientQuota", "quota {entity {client_id: 'unused'}}", cluster(ALTER_CONFIGS)),
+            rule("ListClientQuotas", "", cluster(DESCRIBE_CONFIGS)),
+            rule("AlterUserCredential", "name: 'absent' mechanism: 'SCRAM-SHA-256' remove: true", cluster(ALTER)),
             rule("ListQuotas", "", cluster(DESCRIBE_CONFIGS)),
             rule("GetPrincipal", ""));
 
@@ -230,9 +258,52 @@ class AuthorizationMatrixTest {
         return RULES.stream()
                 .map(rule -> DynamicTest.dynamicTest(rule.method() + " " + rule.rights(), () -> {
                     for (int broker : rule.kind() == Kind.AT_LEADER ? List.of(cluster.leader("orders")) : BROKERS) {
-                        check(rule, methods.get(rule.method()), broker);
+                        check(
+                                rule,
+                                user -> cluster.call(broker, user, methods.get(rule.method()), rule.request()),
+                                broker);
                     }
                 }));
+    }
+
+    /** The brokers take turns, since forwarding does not depend on the transport. */
+    @TestFactory
+    Stream<DynamicTest> everyCallObeysItsRuleOverHttp() throws Exception {
+        Map<String, MethodDescriptor<?, ?>> methods = methods();
+        return RULES.stream()
+                .filter(rule -> methods.get(rule.method()).getType().clientSendsOneMessage())
+                .map(rule -> DynamicTest.dynamicTest(rule.method() + " " + rule.rights(), () -> {
+                    int broker = rule.kind() == Kind.AT_LEADER
+                            ? cluster.leader("orders")
+                            : BROKERS.get(RULES.indexOf(rule) % BROKERS.size());
+                    check(
+                            rule,
+                            user -> cluster.callOverHttp(broker, user, methods.get(rule.method()), rule.request()),
+                            broker);
+                }));
+    }
+
+    @Test
+    void revocationEndsSubscriptionsOverHttp() {
+        List<AclBinding> acls = List.of(topic(READ).grantedTo("subscriber"));
+        cluster.addUser("subscriber", acls);
+        eventually(() -> assertEquals(
+                Set.of(),
+                cluster.callOverHttp(
+                                1,
+                                ADMIN,
+                                ProduceServiceGrpc.getProduceMethod(),
+                                "writes {target {topic: 'orders'} records {records {value: 'v'}}}")
+                        .errors()));
+        var calls = BROKERS.stream()
+                .map(broker -> cluster.callOverHttp(
+                        broker, "subscriber", FetchServiceGrpc.getSubscribeMethod(), "target {topic: 'orders'}"))
+                .toList();
+        eventually(() -> calls.forEach(call -> assertFalse(call.received().isEmpty())));
+
+        cluster.admin().security().deleteAcls(acls);
+
+        calls.forEach(call -> assertEquals(Set.of("TOPIC_AUTHORIZATION_FAILED"), call.errors()));
     }
 
     @Test
@@ -247,18 +318,18 @@ class AuthorizationMatrixTest {
         assertEquals("User:ANONYMOUS", call.response().getPrincipal());
     }
 
-    private void check(Rule rule, MethodDescriptor<?, ?> method, int broker) {
+    private void check(Rule rule, Function<String, RecordedCall<?, ?>> send, int broker) {
         if (!rule.rights().isEmpty()) {
-            assertDenied(rule, method, broker, ANONYMOUS, rule.rights().getFirst());
-            assertDenied(rule, method, broker, WITHOUT_RIGHTS, rule.rights().getFirst());
+            assertDenied(rule, send, broker, ANONYMOUS, rule.rights().getFirst());
+            assertDenied(rule, send, broker, WITHOUT_RIGHTS, rule.rights().getFirst());
         }
         for (Right right : rule.kind() == Kind.EITHER ? List.<Right>of() : rule.rights()) {
-            assertDenied(rule, method, broker, userWithAllBut(right), right);
+            assertDenied(rule, send, broker, userWithAllBut(right), right);
         }
         String user = userWithOnly(rule.rights());
         // A retriable error, such as an election causes, does not show whether the responsible broker allows the call.
         eventually(() -> {
-            RecordedCall<?, ?> call = cluster.call(broker, user, method, rule.request());
+            RecordedCall<?, ?> call = send.apply(user);
             for (String reason : call.errors()) {
                 assertFalse(
                         reason.contains("AUTHORIZATION") || reason.contains("CREDENTIALS"), reason + " at " + broker);
@@ -271,10 +342,11 @@ class AuthorizationMatrixTest {
         });
     }
 
-    private void assertDenied(Rule rule, MethodDescriptor<?, ?> method, int broker, String user, Right missing) {
+    private void assertDenied(
+            Rule rule, Function<String, RecordedCall<?, ?>> send, int broker, String user, Right missing) {
         String who = "user '" + user + "' without " + missing + " at broker " + broker;
         eventually(() -> {
-            RecordedCall<?, ?> call = cluster.call(broker, user, method, rule.request());
+            RecordedCall<?, ?> call = send.apply(user);
             Set<String> errors = call.errors();
             boolean isListing = rule.kind() == Kind.LISTING;
             if (isListing ? mentions(call, missing) : errors.isEmpty()) {

@@ -4,17 +4,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
-import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.security.CertificateAuthority;
 import dev.balsa.client.admin.AclBinding;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.net.ClientSecurity;
 import dev.balsa.common.net.GrpcChannels;
+import dev.balsa.common.tls.Pem;
+import dev.balsa.common.tls.Trust;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 
@@ -39,8 +43,9 @@ final class AuthorizedCluster implements AutoCloseable {
     private final String trusted;
     private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final BalsaAdmin admin;
+    private final HttpClient http;
 
-    AuthorizedCluster(Path directory) throws IOException, ConfigException {
+    AuthorizedCluster(Path directory) throws Exception {
         CertificateAuthority authority = CertificateAuthority.openOrCreate(directory.resolve("certificates"));
         CertificateAuthority.Issued broker =
                 authority.issue("broker", List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(365)));
@@ -58,11 +63,23 @@ final class AuthorizedCluster implements AutoCloseable {
                 .option("offsets.topic.num.partitions", "3")
                 .option("transaction.state.log.num.partitions", "3");
         for (int id : BROKERS) {
-            brokers.start(id);
+            brokers.option("http.listener", "127.0.0.1:" + brokers.frontEndPort(id))
+                    .start(id);
         }
         eventually(() ->
                 assertTrue(BROKERS.stream().allMatch(id -> brokers.node(id).isReady())));
         admin = new BalsaAdmin(options(ADMIN));
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(
+                null,
+                new TrustManager[] {
+                    Trust.of(Pem.read(authority.certificateFile()).certificates())
+                },
+                null);
+        http = HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .sslContext(tls)
+                .build();
     }
 
     static String password(String user) {
@@ -141,13 +158,26 @@ final class AuthorizedCluster implements AutoCloseable {
         return call;
     }
 
-    <Q, R> RecordedCall<Q, R> open(int broker, String user, MethodDescriptor<Q, R> method, Metadata headers) {
+    <Q, R> RecordedCall<Q, R> callOverHttp(int broker, String user, MethodDescriptor<Q, R> method, String request) {
+        Metadata headers = new Metadata();
+        logIn(user, headers);
+        var channel = new JsonChannel(http, URI.create("https://127.0.0.1:" + brokers.frontEndPort(broker)));
+        RecordedCall<Q, R> call = new RecordedCall<>(channel, method, headers);
+        call.send(request);
+        return call;
+    }
+
+    private static void logIn(String user, Metadata headers) {
         if (!user.equals(ANONYMOUS)) {
             byte[] credentials = (user + ":" + password(user)).getBytes(StandardCharsets.UTF_8);
             headers.put(
                     Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
                     "Basic " + Base64.getEncoder().encodeToString(credentials));
         }
+    }
+
+    <Q, R> RecordedCall<Q, R> open(int broker, String user, MethodDescriptor<Q, R> method, Metadata headers) {
+        logIn(user, headers);
         ManagedChannel channel = channels.computeIfAbsent(
                 broker,
                 id -> GrpcChannels.builder(
@@ -169,6 +199,7 @@ final class AuthorizedCluster implements AutoCloseable {
     @Override
     public void close() {
         admin.close();
+        http.shutdownNow();
         channels.values().forEach(ManagedChannel::shutdownNow);
         brokers.close();
     }

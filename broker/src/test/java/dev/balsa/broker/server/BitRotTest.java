@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.ClusterBroker;
+import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -165,5 +167,30 @@ class BitRotTest {
         awaitRepaired(victim);
         assertTrue(BrokerCalls.fetchAll(brokers, victim, "t", 0).equals(written));
         assertEquals(List.of(), brokers.fatal());
+    }
+
+    @Test
+    void repairsALargeEntry() throws Exception {
+        TransactionCalls.retry(() -> TopicServiceGrpc.newBlockingStub(brokers.channel(1))
+                .alterTopic(AlterTopicRequest.newBuilder()
+                        .setName("t")
+                        .putSetConfigs("max.message.bytes", "16MiB")
+                        .build()));
+        String value = "x".repeat(10 << 20);
+        long offset = BrokerCalls.produceWithRetry(brokers, 1, "t", 0, value).getBaseOffset();
+        int victim = leader();
+        Path file = segment(victim).resolveSibling("%020d.log".formatted(offset));
+        // The next segment shows that the entry is stored, and thus read from the disk.
+        long nextOffset =
+                BrokerCalls.produceWithRetry(brokers, 1, "t", 0, "next").getBaseOffset();
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> Files.exists(file.resolveSibling("%020d.log".formatted(nextOffset))));
+        corrupt(file, 5 << 20, 100);
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(60))
+                .ignoreExceptionsInstanceOf(AssertionError.class)
+                .until(() -> BrokerCalls.fetchAll(brokers, victim, "t", 0).contains(value)
+                        && status(victim).getRepairedRanges() > 0);
     }
 }

@@ -102,7 +102,6 @@ class BrokerStartTest {
             assertRejected(with(options, "broker.session.timeout.ms", "600"), "at least twice");
             assertRejected(with(options, "controller.quorum.voters", "x@h:1"), "is not id@host:port");
             assertRejected(with(options, "journal.file.bytes", "4194305"), "not a multiple");
-            assertRejected(with(options, "message.max.bytes", "3MiB"), "at least twice message.max.bytes");
             assertRejected(with(options, "controller.quorum.voters", "1@h:1,1@h:2"), "repeats an id");
             assertEquals(before, files());
         }

@@ -233,17 +233,15 @@ class ClusterRecoveryTest extends RecoveryFixture {
     @Test
     @Tag("long")
     void observerAheadOfTheSurvivingControllerIsTheSource() throws Exception {
-        start(4);
-        BrokerCalls.awaitReady(brokers);
-        awaitHealthy();
         kill(1);
         admin.alterTopic("triple", Map.of("retention.ms", "-1"), List.of());
-        start(5);
+        start(4, 5);
         BrokerCalls.awaitReady(brokers);
         kill(2, 3);
         start(1);
 
-        assertTrue(planned(admin.maintenance().planRecovery(), "__metadata").sourceBroker() >= 4);
+        RecoveryPlan plan = admin.maintenance().planRecovery();
+        assertTrue(planned(plan, "__metadata").sourceBroker() >= 4, plan::toString);
         recover(2, 3);
         replace(2, 3);
         awaitHealthy();

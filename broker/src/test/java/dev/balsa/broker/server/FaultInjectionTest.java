@@ -6,13 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.proto.fault.v1alpha1.DropMessages;
+import dev.balsa.proto.fault.v1alpha1.ExpireMemberRequest;
 import dev.balsa.proto.fault.v1alpha1.Fault;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
 import dev.balsa.proto.fault.v1alpha1.FillDisk;
+import dev.balsa.proto.fault.v1alpha1.ForceRebalanceRequest;
 import dev.balsa.proto.fault.v1alpha1.HealFaultsRequest;
 import dev.balsa.proto.fault.v1alpha1.InjectFaultRequest;
 import dev.balsa.proto.fault.v1alpha1.ListFaultsRequest;
 import dev.balsa.proto.fault.v1alpha1.ListFaultsResponse;
+import dev.balsa.proto.fault.v1alpha1.MoveCoordinatorRequest;
 import dev.balsa.proto.fault.v1alpha1.OffsetClock;
 import dev.balsa.proto.fault.v1alpha1.Pause;
 import dev.balsa.proto.v1.ClusterProblem;
@@ -28,6 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Injects faults into a three-broker cluster through the fault service. */
@@ -102,6 +106,20 @@ class FaultInjectionTest {
         assertEquals(
                 "FAULT_INJECTION_OFF",
                 rejection.getTrailers() == null ? "" : rejection.getTrailers().get(GrpcErrors.REASON_TRAILER));
+    }
+
+    @Test
+    void rejectsGroupFaultsUnlessEnabled() throws Exception {
+        start(false);
+        var service = FaultServiceGrpc.newBlockingStub(brokers.channel(1));
+        for (Executable call : List.<Executable>of(
+                () -> service.forceRebalance(ForceRebalanceRequest.getDefaultInstance()),
+                () -> service.expireMember(ExpireMemberRequest.getDefaultInstance()),
+                () -> service.moveCoordinator(MoveCoordinatorRequest.getDefaultInstance()))) {
+            assertTrue(assertThrows(StatusRuntimeException.class, call)
+                    .getMessage()
+                    .contains("fault.injection.enable"));
+        }
     }
 
     @Test

@@ -2,11 +2,13 @@ package dev.balsa.broker.server;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.balsa.broker.api.admin.MetadataApi;
 import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -44,9 +46,21 @@ class FullFollowerTest extends RecoveryFixture {
 
     @Test
     void followerCatchesUpAfterACrash() throws Exception {
+        awaitInSync(1, 2);
         kill(3);
         start(3);
         awaitHealthy();
+        awaitInSync(1, 2, 3);
+    }
+
+    private void awaitInSync(Integer... expected) {
+        for (int id : brokers.runningIds()) {
+            MetadataApi metadata = brokers.broker(id).api().metadata();
+            await().until(
+                            () -> Set.copyOf(metadata.inSync(
+                                    metadata.topic("t").partitions().getFirst())),
+                            Set.of(expected)::equals);
+        }
     }
 
     @Test

@@ -83,6 +83,10 @@ class GroupClusterTest {
             commit(brokers, "two", assigned.getMemberEpoch(), 2, 11);
 
             int coordinator = coordinator(brokers);
+            Awaitility.await("the metadata log and the coordinators are quiescent")
+                    .atMost(Duration.ofSeconds(30))
+                    .until(() -> brokers.runningIds().stream()
+                            .allMatch(id -> brokers.broker(id).awakeReplicas() == 0));
             brokers.kill(coordinator);
             awaitCoordinatorOtherThan(brokers, coordinator);
             assertEquals(

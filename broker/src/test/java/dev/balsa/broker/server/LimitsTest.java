@@ -421,6 +421,10 @@ class LimitsTest {
         disk.reportFree(20 << 20);
         restart();
         TransactionCalls.eventually(() -> reports("DISK_FULL", Limit.DISK));
+        assertTrue(
+                BrokerCalls.cluster(brokers, 1).getProblemsList().stream()
+                        .anyMatch(problem -> problem.getMessage().contains("three times the largest batch")),
+                "the free space that health asks for includes the headroom for large batches");
         TransactionCalls.eventually(() -> BrokerCalls.produce(brokers, 1, "t", 0, "x")
                 .getError()
                 .getReason()

@@ -185,7 +185,7 @@ public final class LocalBrokers implements AutoCloseable {
     }
 
     /** Sets the heap size from which brokers that start later derive their budgets. */
-    void assumeHeap(long bytes) {
+    public void assumeHeap(long bytes) {
         heapBytes = bytes;
     }
 

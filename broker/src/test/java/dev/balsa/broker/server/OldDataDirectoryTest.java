@@ -12,6 +12,13 @@ import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.OffsetSpec;
+import dev.balsa.proto.v1.AddPartitionsRequest;
+import dev.balsa.proto.v1.CreateTopicRequest;
+import dev.balsa.proto.v1.PartitionServiceGrpc;
+import dev.balsa.proto.v1.ReassignPartitionRequest;
+import dev.balsa.proto.v1.ReplicaAssignment;
+import dev.balsa.proto.v1.TopicServiceGrpc;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +32,7 @@ import java.util.zip.ZipInputStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Opens data directories of older versions. The scripts in {@code compatibility} describe their contents. */
@@ -58,6 +66,11 @@ class OldDataDirectoryTest {
                 assertEquals(
                         FeatureLevel.BASELINE,
                         admin.maintenance().describeFeatures().level());
+                admin.alterTopic("empty", Map.of("max.message.bytes", "8MiB"), List.of());
+                String tooLarge = BrokerCalls.produce(brokers, 1, "empty", 0, "x".repeat(3 << 20))
+                        .getError()
+                        .getMessage();
+                assertTrue(tooLarge.contains("below feature level 9"), tooLarge);
                 admin.maintenance().upgradeFeatures(FeatureLevel.LATEST);
             }
 
@@ -74,6 +87,36 @@ class OldDataDirectoryTest {
                 assertEquals(
                         List.of("1", "2", "3", "committed", "last", "new"),
                         client.readCommitted(BrokerCalls.target("orders", 0)));
+            }
+        }
+    }
+
+    @Test
+    void fieldsThatAnOlderControllerWouldIgnoreNeedLevel9() throws Exception {
+        try (LocalBrokers brokers = new LocalBrokers(directory, 1, 1);
+                BalsaAdmin admin = new BalsaAdmin(Map.of("bootstrap.servers", "127.0.0.1:" + brokers.clientPort(1)))) {
+            extractFixture(8, brokers.directory(1));
+            try (Node _ = start(brokers)) {
+                assertContents(brokers, admin);
+                var topics = TopicServiceGrpc.newBlockingStub(brokers.channel(1));
+                var partitions = PartitionServiceGrpc.newBlockingStub(brokers.channel(1));
+                var placed = ReplicaAssignment.newBuilder().addReplicas(1);
+                var create = CreateTopicRequest.newBuilder().setName("placed").addAssignments(placed);
+                var add = AddPartitionsRequest.newBuilder().setName("empty").setPartitions(9);
+                var dryRun = add.clone().setValidateOnly(true);
+                var move = ReassignPartitionRequest.newBuilder()
+                        .setTarget(BrokerCalls.target("empty", 0))
+                        .addReplicas(1)
+                        .setKeepReplicationFactor(true);
+                List<Executable> calls = List.of(
+                        () -> topics.createTopic(create.build()),
+                        () -> topics.addPartitions(add.addAssignments(placed).build()),
+                        () -> topics.addPartitions(dryRun.build()),
+                        () -> partitions.reassignPartition(move.build()));
+                for (Executable call : calls) {
+                    var thrown = assertThrows(StatusRuntimeException.class, call);
+                    assertTrue(thrown.toString().contains("needs feature level 9"), thrown.toString());
+                }
             }
         }
     }

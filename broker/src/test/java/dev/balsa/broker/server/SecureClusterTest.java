@@ -397,6 +397,29 @@ class SecureClusterTest {
         }
     }
 
+    @Test
+    void anHttpStreamEndsWhenItsTokenExpires() throws Exception {
+        String body = "{\"target\":{\"topic\":\"" + createTopic() + "\"}}";
+        // Repeats if the token, which is accepted for 4 s, has expired before the stream opens.
+        await().atMost(WAIT).until(() -> {
+            try (Socket socket = connect(httpPort(1))) {
+                String request = String.join(
+                        "\r\n",
+                        "POST /balsa.v1.FetchService/Subscribe HTTP/1.0",
+                        "Host: localhost",
+                        "Content-Type: application/json",
+                        "Authorization: Bearer "
+                                + issuer.token("carol", Instant.now().minusSeconds(26)),
+                        "Content-Length: " + body.length(),
+                        "",
+                        body);
+                socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+                return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+                        .contains("token of this stream has expired");
+            }
+        });
+    }
+
     /** Replaces the CA and every certificate, as the reference page describes, and then restarts a broker. */
     @Test
     @Order(Integer.MAX_VALUE)

@@ -1,10 +1,8 @@
 package dev.balsa.broker.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.OffsetSpec;
@@ -15,10 +13,12 @@ import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.serialization.StringDeserializer;
 import dev.balsa.client.serialization.StringSerializer;
+import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.PartitionWriteResult;
+import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -62,12 +62,12 @@ class TopicRecordsTest {
     @Test
     void topicHoldsBatchesUpToItsOwnLimit() throws Exception {
         BrokerCalls.create(brokers, 1, "large", 1, 3);
-        String value = "x".repeat((8 << 20) - 200);
+        String value = "x".repeat((9 << 20) - 200);
         PartitionWriteResult refused = eventually(1, "large", value);
         assertEquals("RECORD_TOO_LARGE", refused.getError().getReason());
         assertTrue(refused.getError().getMessage().contains("max.message.bytes"), refused::toString);
 
-        admin.alterTopic("large", Map.of("max.message.bytes", "8MiB"), List.of());
+        admin.alterTopic("large", Map.of("max.message.bytes", "9MiB"), List.of());
         // Through every broker, so that at least two writes are forwarded.
         for (int via = 1; via <= 3; via++) {
             BrokerCalls.produceWithRetry(brokers, via, "large", 0, value);
@@ -89,18 +89,14 @@ class TopicRecordsTest {
     }
 
     @Test
-    void limitMustFitTheJournal(@TempDir Path directory) throws Exception {
-        try (LocalBrokers small = new LocalBrokers(directory, 1, 1)) {
-            small.start(1);
-            BrokerCalls.awaitReady(small);
-            BrokerCalls.create(small, 1, "large", 1, 1);
-            try (BalsaAdmin other = new BalsaAdmin(Map.of("bootstrap.servers", "127.0.0.1:" + small.clientPort(1)))) {
-                BalsaException rejected = assertThrows(
-                        BalsaException.class,
-                        () -> other.alterTopic("large", Map.of("max.message.bytes", "3MiB"), List.of()));
-                assertTrue(rejected.getMessage().contains("journal.file.bytes"), rejected::getMessage);
-            }
-        }
+    void topicMayAllowMoreThanTheBrokersTake() {
+        var created = TransactionCalls.retry(() -> TopicServiceGrpc.newBlockingStub(brokers.channel(1))
+                .createTopic(CreateTopicRequest.newBuilder()
+                        .setName("unlimited")
+                        .putConfigs("max.message.bytes", "2147483647")
+                        .build()));
+        assertTrue(created.getWarningsList().toString().contains("max.message.bytes is in effect"), created::toString);
+        assertEquals("2147483647", admin.describeTopic("unlimited").configs().get("max.message.bytes"));
     }
 
     @ParameterizedTest
@@ -151,7 +147,9 @@ class TopicRecordsTest {
         }
         assertEquals(
                 "INVALID_NAME",
-                BrokerCalls.produce(brokers, 2, "__mine", 0, "a").getError().getReason());
+                BrokerCalls.produce(brokers, 2, "__transactions", 0, "a")
+                        .getError()
+                        .getReason());
     }
 
     @Test

@@ -9,10 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.AbortOpenTransactionRequest;
 import dev.balsa.proto.v1.AbortTransactionRequest;
 import dev.balsa.proto.v1.DeleteTopicRequest;
+import dev.balsa.proto.v1.DescribeProducersRequest;
 import dev.balsa.proto.v1.ListTransactionsRequest;
 import dev.balsa.proto.v1.OffsetCommit;
+import dev.balsa.proto.v1.ProducerDescription;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransactionDescription;
@@ -78,6 +81,28 @@ class TransactionClusterTest {
         }
         assertEquals(2, client.stableOffset("g", partitions[0]));
         eventually(() -> client.describe("atomic").getState() == TransactionState.TRANSACTION_STATE_COMPLETE_ABORT);
+    }
+
+    /** The partitions have different leaders, so some aborts go to a coordinator on another broker. */
+    @Test
+    void abortInOnePartitionAbortsTheWholeTransaction() {
+        TopicPartition[] partitions = topic("hanging", 3);
+        for (TopicPartition partition : partitions) {
+            TransactionalProducer transaction = client.init("hanging", TIMEOUT_MS);
+            client.produce(transaction, "aborted", partitions);
+            var describe =
+                    DescribeProducersRequest.newBuilder().setTarget(partition).build();
+            ProducerDescription open =
+                    retry(() -> client.service().describeProducers(describe)).getProducers(0);
+            var abort = AbortOpenTransactionRequest.newBuilder()
+                    .setTarget(partition)
+                    .setProducerId(open.getProducerId())
+                    .setProducerEpoch(open.getProducerEpoch())
+                    .build();
+            retry(() -> client.service().abortOpenTransaction(abort));
+            assertEquals(ErrorReason.TRANSACTION_ABORTED, reason(() -> client.end(transaction, true)));
+        }
+        assertEquals(List.of(), client.readCommitted(partitions[0]));
     }
 
     @Test

@@ -1,14 +1,15 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.TimestampType;
-import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.BatchValidator;
 import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
+import dev.balsa.testing.Copy;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -16,6 +17,17 @@ import java.util.List;
 /** Record batches for tests. */
 public final class Batches {
     public static final long TIME_MS = 1_700_000_000_000L;
+
+    /** The default options, on a broker with a small heap. */
+    public static final ProducePolicy POLICY = new ProducePolicy(
+            /* maxMessageBytes= */ 1 << 20,
+            /* maxDecompressedBytes= */ Integer.MAX_VALUE,
+            BatchLimit.ofMemory(1, BatchLimit.MIN_BROKER_BYTES),
+            TimestampType.CREATE_TIME,
+            /* maxTimestampBehindMs= */ Long.MAX_VALUE,
+            /* maxTimestampAheadMs= */ 3_600_000,
+            new CleanupPolicy(true, false),
+            /* compression= */ null);
 
     private Batches() {}
 
@@ -54,11 +66,10 @@ public final class Batches {
 
     public static CheckedBatch checked(ByteBuffer bytes) {
         try {
-            ProducePolicy policy = new ProducePolicy(
-                    PartitionSettings.MAX_BATCH_BYTES_CAP,
-                    TimestampType.CREATE_TIME,
-                    Long.MAX_VALUE,
-                    new CleanupPolicy(true, false));
+            ProducePolicy policy = Copy.of(POLICY)
+                    .with(ProducePolicy::maxMessageBytes, Integer.MAX_VALUE)
+                    .with(ProducePolicy::maxTimestampAheadMs, Long.MAX_VALUE)
+                    .build();
             return new BatchValidator(() -> TIME_MS).validate(BatchValidator.parse(bytes, policy), policy);
         } catch (FailureException e) {
             throw new AssertionError(e);

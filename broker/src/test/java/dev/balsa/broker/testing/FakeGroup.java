@@ -1,5 +1,6 @@
 package dev.balsa.broker.testing;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.EntryFactory;
@@ -45,11 +46,14 @@ public final class FakeGroup implements RaftGroup {
     private long durableIndex;
     private long commitIndex;
     private long deliveredIndex;
+    private long sleepNanos;
+    private long asleepSinceNanos;
     private long firstInMemory = 1;
     private long tick;
     private long quorumTick;
     private boolean mayServe = true;
     private boolean loopIsFull;
+    private boolean hasReaders;
     private boolean confirmsReads;
     private boolean callbacksPaused;
     private @Nullable RejectReason rejection;
@@ -79,6 +83,7 @@ public final class FakeGroup implements RaftGroup {
             if (task == null) {
                 return;
             }
+            sleepNanos = 0;
             task.run();
         }
         throw new IllegalStateException("the event loop never becomes idle");
@@ -90,6 +95,7 @@ public final class FakeGroup implements RaftGroup {
         term = newTerm;
         leader = self();
         entries.add(factory.noop(previous(), entries.size() + 1, newTerm));
+        sleepNanos = 0;
         listener.onRoleChanged(status());
         run();
     }
@@ -107,6 +113,7 @@ public final class FakeGroup implements RaftGroup {
         List<PendingRead> ended = List.copyOf(reads);
         reads.clear();
         ended.forEach(read -> read.done.onFailed(RejectReason.NOT_LEADER));
+        sleepNanos = 0;
         listener.onRoleChanged(status());
         run();
     }
@@ -138,6 +145,7 @@ public final class FakeGroup implements RaftGroup {
         if (index > deliveredIndex) {
             List<Entry> delivered = List.copyOf(entries.subList((int) deliveredIndex, (int) index));
             deliveredIndex = index;
+            sleepNanos = 0;
             listener.onCommitted(delivered);
         }
         run();
@@ -164,6 +172,17 @@ public final class FakeGroup implements RaftGroup {
     public void tick(ManualClock clock) {
         tick++;
         listener.onTick(clock.nanos());
+        run();
+    }
+
+    /** Ticks the listener as the host of a quiescent group does: only after an event or at its deadline. */
+    public void tickIfDue(ManualClock clock) {
+        tick++;
+        if (clock.nanos() - asleepSinceNanos >= sleepNanos) {
+            listener.onTick(clock.nanos());
+            asleepSinceNanos = clock.nanos();
+            sleepNanos = nextTick(clock).delayNanos();
+        }
         run();
     }
 
@@ -200,6 +219,14 @@ public final class FakeGroup implements RaftGroup {
         pinnedIndex = index;
         peers = List.of(new PeerStatus(
                 replica(2), PeerStatus.MemberType.VOTER, index, ticksSinceContact, false, true, false, true));
+    }
+
+    public void setPeers(PeerStatus... statuses) {
+        peers = List.of(statuses);
+    }
+
+    public boolean hasReaders() {
+        return hasReaders;
     }
 
     /** Sets whether proposal callbacks are delayed. */
@@ -290,7 +317,7 @@ public final class FakeGroup implements RaftGroup {
     }
 
     @Override
-    public void transfer(@Nullable ReplicaId target, TransferCallback done) {
+    public void transfer(@Nullable ReplicaId target, CampaignReason reason, TransferCallback done) {
         throw new UnsupportedOperationException();
     }
 
@@ -326,7 +353,8 @@ public final class FakeGroup implements RaftGroup {
                 tick,
                 quorumTick,
                 commitIndex > 0 && entries.get((int) commitIndex - 1).term() == term,
-                log.descriptor().initialConfiguration());
+                log.descriptor().initialConfiguration(),
+                CampaignReason.UNKNOWN);
     }
 
     @Override
@@ -337,6 +365,18 @@ public final class FakeGroup implements RaftGroup {
     @Override
     public OptionalLong readsUntilNanos() {
         return mayServeReads(0) ? OptionalLong.of(Long.MAX_VALUE / 2) : OptionalLong.empty();
+    }
+
+    @Override
+    public OptionalLong leaderCommitIndex(long nowNanos) {
+        return mayServe && role == Role.FOLLOWER && leader != null
+                ? OptionalLong.of(commitIndex)
+                : OptionalLong.empty();
+    }
+
+    @Override
+    public void setHasReaders(boolean now) {
+        hasReaders = now;
     }
 
     @Override

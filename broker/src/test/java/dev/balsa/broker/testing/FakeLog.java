@@ -145,4 +145,18 @@ public final class FakeLog extends FakeLogMaintenance {
     public PrefixStore compacted() {
         return compacted;
     }
+
+    @Override
+    public long maxTimestampMs(long fromOffset) {
+        return stored.stream().mapToLong(EntryFrame::maxTimestampMs).max().orElse(-1);
+    }
+
+    @Override
+    public int termAtOffset(long offset) {
+        return stored.stream()
+                .filter(entry -> EntryFrame.nextOffset(entry) > offset)
+                .mapToInt(Entry::term)
+                .findFirst()
+                .orElse(0);
+    }
 }

@@ -10,6 +10,8 @@ import java.util.List;
 
 /** The part of {@link FakeLog} that retention uses: returns scripted segments and records the calls it receives. */
 public abstract class FakeLogMaintenance implements PartitionLog {
+    public long sizeBytes;
+
     public static final long SEGMENT_BYTES = 2 << 20;
 
     private List<SegmentExtent> extents = List.of();
@@ -125,5 +127,10 @@ public abstract class FakeLogMaintenance implements PartitionLog {
     @Override
     public SnapshotMetadata snapshotMetadata() {
         return SnapshotMetadata.initial(descriptor().initialConfiguration());
+    }
+
+    @Override
+    public long sizeBytes() {
+        return sizeBytes;
     }
 }

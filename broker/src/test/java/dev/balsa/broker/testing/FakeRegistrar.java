@@ -47,7 +47,7 @@ public final class FakeRegistrar implements TransactionRegistrar {
         return call.response();
     }
 
-    Registration forWrite(PartitionReplica replica) {
+    public Registration forWrite(PartitionReplica replica) {
         Map<Long, CompletableFuture<Registration.Outcome>> started = new HashMap<>();
         return (producerId, epoch) -> started.computeIfAbsent(producerId, _ -> {
             long sinceIndex = replica.appliedIndex();

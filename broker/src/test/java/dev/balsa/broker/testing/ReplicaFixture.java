@@ -1,7 +1,5 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.metadata.CleanupPolicy;
-import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -9,6 +7,7 @@ import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
+import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.produce.AbortedMemory;
 import dev.balsa.broker.partition.produce.Acks;
@@ -40,8 +39,7 @@ import java.util.concurrent.CompletableFuture;
 /** A single-threaded replica of orders-0 on broker 1, whose clocks and storage the test drives manually. */
 public final class ReplicaFixture {
     public static final long TIMEOUT_MS = 1_000;
-    public static final ProducePolicy DEFAULT_POLICY =
-            new ProducePolicy(1 << 20, TimestampType.CREATE_TIME, 3_600_000, new CleanupPolicy(true, false));
+    public static final ProducePolicy DEFAULT_POLICY = Batches.POLICY;
 
     public final ManualClock clock = new ManualClock();
     public final TestRetention retention = new TestRetention();
@@ -49,6 +47,9 @@ public final class ReplicaFixture {
     public final FakeRegistrar coordinator = new FakeRegistrar();
     public final MemoryProducerStates states;
     public final ArrayDeque<Runnable> coldReads = new ArrayDeque<>();
+    /** The number of cold reads that went to the pool for consumers far behind. */
+    public int backlogReads;
+
     public final List<String> leaderships = new ArrayList<>();
     public final PartitionBudgets budgets;
     public final Replicas replicas;
@@ -103,8 +104,11 @@ public final class ReplicaFixture {
         PartitionDependencies dependencies = new PartitionDependencies(
                 clock,
                 states,
-                (group, term, leaderId) -> leaderships.add(group + " term " + term + " leader " + leaderId),
-                coldReads::add,
+                (group, term, leaderId, _) -> leaderships.add(group + " term " + term + " leader " + leaderId),
+                new ReadPools(coldReads::add, read -> {
+                    backlogReads++;
+                    coldReads.add(read);
+                }),
                 group -> new NoReassignment(),
                 group -> policy,
                 retention.dependencies(clock),

@@ -12,6 +12,7 @@ public final class TestContext implements RequestContext {
     private boolean isCancelled;
     private Principal principal = Principal.ANONYMOUS;
     private String listener = "test";
+    private String clientId = "";
 
     public TestContext() {
         this(ClientMemory.withDefaults());
@@ -27,6 +28,16 @@ public final class TestContext implements RequestContext {
         context.principal = principal;
         context.listener = PEER_LISTENER;
         return context;
+    }
+
+    public TestContext withClientId(String id) {
+        clientId = id;
+        return this;
+    }
+
+    @Override
+    public String clientId() {
+        return clientId;
     }
 
     public void cancel() {

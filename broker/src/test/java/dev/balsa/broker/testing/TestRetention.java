@@ -6,6 +6,7 @@ import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.RetentionSettings;
 import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.log.schedule.BackgroundScheduler;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -37,6 +38,7 @@ public final class TestRetention {
         return new LogCleaner(
                 new CleanerSettings(1 << 10, 1 << 20, 0),
                 new ScheduledThreadPoolExecutor(0),
+                new BackgroundScheduler(() -> 0),
                 () -> 0,
                 () -> ClusterTime.of(0),
                 () -> 0,

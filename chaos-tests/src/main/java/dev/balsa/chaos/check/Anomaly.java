@@ -12,10 +12,12 @@ public enum Anomaly {
     REFUSED_WRITE_SEEN("refused-write-seen", "a rejected record is never read"),
     INVENTED_RECORD("invented-record", "every record read was previously sent to that partition, byte for byte"),
     WEAK_ACKNOWLEDGEMENT("weak-acknowledgement", "an acknowledgement meets the requested acks level"),
+    MISPLACED_APPEND("misplaced-append", "a conditional append gets the offset that it expects"),
     INTERNAL_NONMONOTONIC_POLL("internal-nonmonotonic-poll", "a poll returns records in log order"),
     INTERNAL_POLL_SKIP("internal-poll-skip", "a poll returns consecutive records"),
     NONMONOTONIC_POLL("nonmonotonic-poll", "a poll resumes after the previous poll"),
     POLL_SKIP("poll-skip", "no record is skipped between two polls"),
+    STALLED_SESSION("stalled-session", "a fetch session returns a committed record or an error within 5 s of polling"),
     INTERNAL_NONMONOTONIC_SEND(
             "internal-nonmonotonic-send", "the records of one idempotent call keep their order in the log"),
     NONMONOTONIC_SEND("nonmonotonic-send", "the calls of one idempotent producer keep their order in the log"),
@@ -67,6 +69,9 @@ public enum Anomaly {
 
     /** Whether this anomaly is an incorrect result (safety), as opposed to a slow or stopped broker (liveness). */
     public boolean violatesSafety() {
-        return this != SLOW_RECOVERY && this != HANGING_TRANSACTION && this != UNEXPECTED_EXIT;
+        return this != SLOW_RECOVERY
+                && this != STALLED_SESSION
+                && this != HANGING_TRANSACTION
+                && this != UNEXPECTED_EXIT;
     }
 }

@@ -35,6 +35,7 @@ final class UnwitnessedRollbacks {
             Anomaly.REFUSED_WRITE_SEEN,
             Anomaly.INVENTED_RECORD,
             Anomaly.WEAK_ACKNOWLEDGEMENT,
+            Anomaly.MISPLACED_APPEND,
             Anomaly.NONLINEAR_ORDER,
             Anomaly.READ_PAST_HIGH_WATERMARK,
             Anomaly.STALE_END_OFFSET);

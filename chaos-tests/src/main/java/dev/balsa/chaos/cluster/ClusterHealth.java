@@ -14,11 +14,6 @@ import java.util.function.Predicate;
 public final class ClusterHealth {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** Runs before each check. */
-    public interface Upkeep {
-        void run() throws IOException;
-    }
-
     private ClusterHealth() {}
 
     /** Holds once this many brokers are alive, and every partition has a leader and is fully replicated. */
@@ -27,7 +22,7 @@ public final class ClusterHealth {
     }
 
     /** @throws IOException on a timeout, with the last observed state */
-    public static void await(BalsaAdmin admin, Duration timeout, Predicate<ClusterDescription> isHealthy, Upkeep upkeep)
+    public static void await(BalsaAdmin admin, Duration timeout, Predicate<ClusterDescription> isHealthy)
             throws IOException {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
         String last = "no response";
@@ -35,7 +30,6 @@ public final class ClusterHealth {
             if (Thread.currentThread().isInterrupted()) {
                 throw new InterruptedIOException("Interrupted while waiting for a healthy cluster");
             }
-            upkeep.run();
             try {
                 ClusterDescription now = admin.describeCluster();
                 if (isHealthy.test(now)) {

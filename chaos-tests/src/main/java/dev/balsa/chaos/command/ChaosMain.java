@@ -1,7 +1,7 @@
 package dev.balsa.chaos.command;
 
 import dev.balsa.cli.Balsa;
-import dev.balsa.cli.HelpOption;
+import dev.balsa.cli.CommonOptions;
 import java.util.List;
 import picocli.CommandLine;
 
@@ -19,13 +19,18 @@ public final class ChaosMain {
     /** Builds the full command tree. Tests execute it in-process. */
     public static CommandLine commandLine() {
         CommandLine balsa = Balsa.commandLine();
-        for (Object command : List.of(new SimulateCommand(), new ChaosCommand(), new VerifyCommand())) {
+        for (Object command : List.of(
+                new SimulateCommand(),
+                new ChaosCommand(),
+                new VerifyCommand(),
+                new TestClusterCommand(),
+                new TestCommand())) {
             CommandLine added = new CommandLine(command);
             added.setExecutionExceptionHandler(balsa.getExecutionExceptionHandler());
             added.setCaseInsensitiveEnumValuesAllowed(true);
             added.setUsageHelpAutoWidth(true);
             balsa.addSubcommand(added);
         }
-        return HelpOption.addToAll(balsa);
+        return CommonOptions.addToAll(balsa);
     }
 }

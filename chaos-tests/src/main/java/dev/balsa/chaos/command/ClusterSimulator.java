@@ -11,6 +11,7 @@ import dev.balsa.chaos.simulated.SimulatedRun;
 import dev.balsa.chaos.simulated.SimulatedSeeds;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -79,6 +80,13 @@ final class ClusterSimulator {
                     + " acknowledged records were lost in rollbacks without a witness and reported by cluster health");
         }
         SimulatedResult failing = summary.firstFailure();
+        terminal.result(new SimulationReport.Totals(
+                failing == null,
+                summary.seeds(),
+                summary.failed(),
+                summary.simulatedMs(),
+                summary.faults(),
+                failing == null ? null : failing.seed()));
         if (failing == null) {
             return ExitCode.OK;
         }
@@ -106,7 +114,8 @@ final class ClusterSimulator {
             write(file, result);
             terminal.line("balsa chaos report " + file);
         }
-        terminal.line(result.toString());
+        terminal.result(
+                Json.of("seed", seed, "passed", result.passed(), "summary", result.toString()), result.toString());
         if (result.passed()) {
             return ExitCode.OK;
         }

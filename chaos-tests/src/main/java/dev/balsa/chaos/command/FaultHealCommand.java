@@ -34,6 +34,8 @@ final class FaultHealCommand implements Callable<Integer> {
     @Parameters(arity = "0..*", paramLabel = "FAULT", description = "Ids of faults of this broker (default: all).")
     private List<Long> ids = new ArrayList<>();
 
+    private record Healed(int broker, List<Long> healed) {}
+
     @Override
     public Integer call() throws IOException {
         Integer only = broker;
@@ -41,14 +43,19 @@ final class FaultHealCommand implements Callable<Integer> {
             throw new CommandFailure(
                     ExitCode.USAGE, "fault ids require --broker", "--broker ID, see balsa chaos fault list");
         }
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options());
+        try (BalsaAdmin admin = new BalsaAdmin(connection.connect(terminal));
                 FaultApi api = FaultApi.of(admin, connection.options())) {
             if (only != null) {
                 FaultFailures.checkBroker(api, only);
             }
+            List<Healed> healed = new ArrayList<>();
             List<FaultApi.FaultApiException> failures = FaultApi.onEach(
-                    only != null ? List.of(only) : api.brokers(),
-                    id -> terminal.line("broker " + id + ": healed " + api.heal(id, ids)));
+                    only != null ? List.of(only) : api.brokers(), id -> healed.add(new Healed(id, api.heal(id, ids))));
+            terminal.result(
+                    healed,
+                    healed.stream()
+                            .map(one -> "broker " + one.broker() + ": healed " + one.healed())
+                            .toList());
             if (!failures.isEmpty()) {
                 throw FaultFailures.failure(failures);
             }

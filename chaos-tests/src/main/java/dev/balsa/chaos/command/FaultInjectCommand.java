@@ -5,6 +5,7 @@ import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
+import dev.balsa.cli.Units;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.proto.fault.v1alpha1.ActiveFault;
 import dev.balsa.proto.fault.v1alpha1.Fault;
@@ -38,7 +39,8 @@ final class FaultInjectCommand implements Callable<Integer> {
 
     @Option(
             names = "--for",
-            paramLabel = "SECONDS",
+            paramLabel = "DURATION",
+            converter = Units.Seconds.class,
             defaultValue = "10",
             description = "Duration of the fault, up to 3600 (default: ${DEFAULT-VALUE}).")
     private double seconds;
@@ -51,12 +53,14 @@ final class FaultInjectCommand implements Callable<Integer> {
         }
         Fault fault = spec.fault();
         int broker = spec.broker();
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options());
+        try (BalsaAdmin admin = new BalsaAdmin(connection.connect(terminal));
                 FaultApi api = FaultApi.of(admin, connection.options())) {
             FaultFailures.checkBroker(api, broker);
             ActiveFault active = api.inject(broker, fault, (long) (seconds * 1_000));
-            terminal.line("broker " + broker + ": fault " + active.getId() + ", " + spec.name() + ", for "
-                    + active.getLeftMs() + " ms");
+            terminal.result(
+                    FaultListCommand.Row.of(broker, active),
+                    "broker " + broker + ": fault " + active.getId() + ", " + spec.name() + ", for "
+                            + active.getLeftMs() + " ms");
             return ExitCode.OK;
         } catch (FaultApi.FaultApiException e) {
             throw FaultFailures.failure(List.of(e));

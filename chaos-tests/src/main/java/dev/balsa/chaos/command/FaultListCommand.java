@@ -8,6 +8,7 @@ import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.proto.fault.v1alpha1.ActiveFault;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -25,14 +26,21 @@ final class FaultListCommand implements Callable<Integer> {
     @Mixin
     private Connection connection = new Connection();
 
+    record Row(int broker, long id, String fault, long leftMs, long strikes) {
+        static Row of(int broker, ActiveFault active) {
+            return new Row(broker, active.getId(), text(active), active.getLeftMs(), active.getStrikes());
+        }
+    }
+
     @Override
     public Integer call() throws IOException {
         Table table = new Table("BROKER", "ID", "FAULT", "LEFT MS", "STRIKES");
-        try (BalsaAdmin admin = new BalsaAdmin(connection.options());
+        List<Row> rows = new ArrayList<>();
+        try (BalsaAdmin admin = new BalsaAdmin(connection.connect(terminal));
                 FaultApi api = FaultApi.of(admin, connection.options())) {
             List<FaultApi.FaultApiException> failures = FaultApi.onEach(api.brokers(), broker -> {
                 for (ActiveFault active : api.list(broker).getFaultsList()) {
-                    table.row(broker, active.getId(), text(active), active.getLeftMs(), active.getStrikes());
+                    rows.add(Row.of(broker, active));
                 }
             });
             if (!failures.isEmpty() && failures.size() == api.brokers().size()) {
@@ -40,7 +48,8 @@ final class FaultListCommand implements Callable<Integer> {
             }
             failures.forEach(failure -> terminal.progress(String.valueOf(failure.getMessage())));
         }
-        table.lines().forEach(terminal::line);
+        rows.forEach(row -> table.row(row.broker(), row.id(), row.fault(), row.leftMs(), row.strikes()));
+        terminal.result(rows, table.lines());
         return ExitCode.OK;
     }
 

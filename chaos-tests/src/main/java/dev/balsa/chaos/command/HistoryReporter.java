@@ -1,5 +1,6 @@
 package dev.balsa.chaos.command;
 
+import com.google.gson.JsonParser;
 import dev.balsa.chaos.check.Anomaly;
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.Finding;
@@ -12,6 +13,7 @@ import dev.balsa.chaos.report.Banner;
 import dev.balsa.chaos.report.ReportPage;
 import dev.balsa.chaos.report.ResultsJson;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,10 +37,11 @@ final class HistoryReporter {
         double seconds = (System.nanoTime() - startNs) / 1e9;
         Files.createDirectories(directory);
         Path page = directory.resolve("report.html");
-        Files.writeString(directory.resolve("results.json"), ResultsJson.of(checkResult));
+        String results = ResultsJson.of(checkResult);
+        Files.writeString(directory.resolve("results.json"), results);
         Files.writeString(page, ReportPage.of(checkResult, Excerpt.of(history, ReportPage.evidenceLines(checkResult))));
         printSummary(checkResult, seconds, terminal);
-        terminal.line(page.toString());
+        terminal.result(Json.object(Json.of("report", page), JsonParser.parseString(results)), page.toString());
         return checkResult;
     }
 

@@ -5,9 +5,11 @@ import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.run.Scenario;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,20 +22,29 @@ final class ListCommand implements Callable<Integer> {
     @Mixin
     private Terminal terminal = new Terminal();
 
+    private record Listed(String name, String description, boolean needsRoot, List<String> faults) {}
+
     @Override
     public Integer call() {
+        List<String> lines = new ArrayList<>();
+        List<Listed> scenarios = new ArrayList<>();
         for (Scenario scenario : Scenario.values()) {
-            terminal.line(scenario.text() + ": " + scenario.description()
-                    + (scenario.kinds(Nemesis.kinds()).stream().anyMatch(Nemesis::needsRoot) ? " (needs root)" : ""));
-            terminal.line("  "
-                    + Stream.concat(scenario.addedKinds().stream(), scenario.kinds(Nemesis.kinds()).stream())
-                            .map(FaultKind::text)
-                            .collect(Collectors.joining(", ")));
+            boolean needsRoot = scenario.kinds(Nemesis.kinds()).stream().anyMatch(Nemesis::needsRoot);
+            List<String> faults = Stream.concat(
+                            scenario.addedKinds().stream(), scenario.kinds(Nemesis.kinds()).stream())
+                    .map(FaultKind::text)
+                    .toList();
+            scenarios.add(new Listed(scenario.text(), scenario.description(), needsRoot, faults));
+            lines.add(scenario.text() + ": " + scenario.description() + (needsRoot ? " (needs root)" : ""));
+            lines.add("  " + String.join(", ", faults));
         }
-        terminal.line("");
+        lines.add("");
+        List<Object> loads = new ArrayList<>();
         for (LoadKind load : LoadKind.values()) {
-            terminal.line("--load " + load.text() + ": " + load.description());
+            loads.add(Json.of("name", load.text(), "description", load.description()));
+            lines.add("--load " + load.text() + ": " + load.description());
         }
+        terminal.result(Json.of("scenarios", scenarios, "loads", loads), lines);
         return ExitCode.OK;
     }
 }

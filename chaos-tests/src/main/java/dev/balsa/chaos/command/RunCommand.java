@@ -26,6 +26,7 @@ import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
+import dev.balsa.cli.Units;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -85,7 +86,8 @@ final class RunCommand implements Callable<Integer> {
 
     @Option(
             names = "--seconds",
-            paramLabel = "N",
+            paramLabel = "DURATION",
+            converter = Units.WholeSeconds.class,
             defaultValue = "60",
             description = "Duration of the fault phase, 10 to 86400 (default: ${DEFAULT-VALUE}).")
     private int seconds;

@@ -4,6 +4,7 @@ import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.sample.SampleHistory;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,7 +43,7 @@ final class SampleCommand implements Callable<Integer> {
                     ExitCode.USAGE, "--operations has to be from 1 to 1000000000", "balsa chaos sample --help");
         }
         HistoryFile.write(file, new SampleHistory(seed, operations));
-        terminal.line("balsa chaos report " + file);
+        terminal.result(Json.of("history", file), "balsa chaos report " + file);
         return ExitCode.OK;
     }
 }

@@ -4,6 +4,7 @@ import dev.balsa.chaos.simulated.SimulatedOptions;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
 import dev.balsa.simulation.RunSummary;
 import dev.balsa.simulation.SeedResult;
@@ -223,7 +224,8 @@ final class SimulateCommand implements Callable<Integer> {
 
     private int replay(long seed, SimulationOptions options) {
         SeedResult result = Simulation.run(seed, verbose ? options.withLines(terminal::line) : options);
-        terminal.line(result.toString());
+        terminal.result(
+                Json.of("seed", seed, "passed", result.passed(), "summary", result.toString()), result.toString());
         if (result.passed()) {
             return ExitCode.OK;
         }

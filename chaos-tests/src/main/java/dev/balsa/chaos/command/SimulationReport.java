@@ -11,12 +11,22 @@ import java.io.StringWriter;
 import java.util.Formatter;
 import java.util.Locale;
 import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
 
 /** Prints simulation results. */
 final class SimulationReport {
     private static final int MAX_MINIMISING_RUNS = 300;
 
     private final Terminal terminal;
+
+    /** The JSON output of both simulators. */
+    record Totals(
+            boolean passed,
+            int seeds,
+            int failed,
+            long simulatedMs,
+            long faults,
+            @Nullable Long firstFailedSeed) {}
 
     SimulationReport(Terminal terminal) {
         this.terminal = terminal;
@@ -46,7 +56,17 @@ final class SimulationReport {
             out.format("never reached: %s%n", String.join(", ", summary.unreached()));
         }
         summary.underTested().forEach(seed -> out.format("insufficient coverage: %s%n", seed));
-        terminal.line(out.toString().stripTrailing());
+        terminal.result(
+                new Totals(
+                        summary.passed(),
+                        summary.seeds(),
+                        summary.failed(),
+                        summary.simulatedMs(),
+                        summary.faults(),
+                        summary.failures().isEmpty()
+                                ? null
+                                : summary.failures().getFirst().seed()),
+                out.toString().stripTrailing());
     }
 
     /** Minimizes the fault plan, then prints the violation and the command that reproduces it. */

@@ -9,6 +9,7 @@ import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
+import dev.balsa.cli.Units;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +53,8 @@ final class VerifyCommand implements Callable<Integer> {
 
     @Option(
             names = "--seconds",
-            paramLabel = "N",
+            paramLabel = "DURATION",
+            converter = Units.WholeSeconds.class,
             defaultValue = "30",
             description = "Duration of the workload, 10 to 86400 (default: ${DEFAULT-VALUE}).")
     private int seconds;
@@ -86,7 +88,7 @@ final class VerifyCommand implements Callable<Integer> {
                     ExitCode.USAGE, "the kafka workload needs a temporary cluster", "balsa chaos run --load kafka");
         }
         long chosenSeed = seed != null ? seed : ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
-        Map<String, String> client = connection.options();
+        Map<String, String> client = connection.connect(terminal);
         Path directory = (output != null ? output : Path.of("verify-" + chosenSeed)).toAbsolutePath();
         Files.createDirectories(directory);
         // A unique name isolates this run from leftovers of earlier runs, even with the same seed.

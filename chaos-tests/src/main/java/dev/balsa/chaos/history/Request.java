@@ -24,14 +24,24 @@ public sealed interface Request {
      * @param idempotent whether the producer guarantees ordering and no duplicates
      * @param values one per record, unique across the history
      * @param transaction a {@linkplain HistoryEvent.Began transaction}, or {@link #NO_TRANSACTION}
+     * @param expectedEnd the offset that the first record must get, or -1 for any
      */
     record Send(
             @SerializedName("k") String partition,
             AckLevel acks,
             @IfAbsent("false") boolean idempotent,
             @SerializedName("v") long[] values,
-            @SerializedName("txn") @IfAbsent("-1") long transaction)
+            @SerializedName("txn") @IfAbsent("-1") long transaction,
+            @IfAbsent("-1") long expectedEnd)
             implements Request {
+        public static Send conditional(String partition, long[] values, long expectedEnd) {
+            return new Send(partition, AckLevel.ALL, true, values, NO_TRANSACTION, expectedEnd);
+        }
+
+        public Send(String partition, AckLevel acks, boolean idempotent, long[] values, long transaction) {
+            this(partition, acks, idempotent, values, transaction, -1);
+        }
+
         public Send(String partition, AckLevel acks, boolean idempotent, long[] values) {
             this(partition, acks, idempotent, values, NO_TRANSACTION);
         }
@@ -41,12 +51,18 @@ public sealed interface Request {
      * Polls the partitions assigned by the group, or assigned manually if the group is null.
      *
      * @param transaction the transaction whose writes depend on the result, or {@link #NO_TRANSACTION}
+     * @param session the consumer reads from offset 0, and an empty batch says that the broker had nothing more for it
      */
     record Poll(
             @IfAbsent("null") @Nullable String group,
             @IfAbsent("false") boolean readCommitted,
-            @SerializedName("txn") @IfAbsent("-1") long transaction)
+            @SerializedName("txn") @IfAbsent("-1") long transaction,
+            @IfAbsent("false") boolean session)
             implements Request {
+        public Poll(@Nullable String group, boolean readCommitted, long transaction) {
+            this(group, readCommitted, transaction, false);
+        }
+
         public Poll(@Nullable String group) {
             this(group, false, NO_TRANSACTION);
         }

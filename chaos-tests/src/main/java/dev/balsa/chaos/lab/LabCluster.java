@@ -10,6 +10,7 @@ import dev.balsa.chaos.net.BrokerNetwork;
 import dev.balsa.chaos.net.Loopback;
 import dev.balsa.chaos.net.NetworkLab;
 import dev.balsa.chaos.plan.Misconfiguration;
+import dev.balsa.chaos.workload.SessionReader;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
@@ -153,6 +154,7 @@ public final class LabCluster implements AutoCloseable {
         int controllers = Math.min(CONTROLLERS, settings.brokers());
         List<String> lines = new ArrayList<>(List.of(
                 "node.id=" + id,
+                "broker.rack=" + SessionReader.rackOf(id),
                 "process.roles=" + (id <= controllers ? "controller,broker" : "broker"),
                 "log.dir=" + host(id).disk().data()));
         mistake.options(id, controllers, network::endpoint, network::peerEndpoint)
@@ -269,7 +271,7 @@ public final class LabCluster implements AutoCloseable {
      */
     public void awaitHealth(Duration timeout) throws IOException {
         try (BalsaAdmin admin = admin(HEALTH_TIMEOUT_MS)) {
-            ClusterHealth.await(admin, timeout, ClusterHealth.isComplete(hosts.size()), () -> {});
+            ClusterHealth.await(admin, timeout, ClusterHealth.isComplete(hosts.size()));
         }
     }
 

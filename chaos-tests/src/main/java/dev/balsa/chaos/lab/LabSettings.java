@@ -52,6 +52,7 @@ public record LabSettings(
                         "journal.file.bytes=8MiB",
                         "journal.files=4",
                         "segment.bytes=4MiB",
+                        "replica.copy.min.lag.bytes=16KiB",
                         "shutdown.timeout.ms=3000",
                         BrokerDisk.BUFFERED_JOURNAL_OPTION),
                 List.of(),

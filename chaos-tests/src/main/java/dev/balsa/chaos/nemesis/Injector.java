@@ -12,6 +12,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 
 /** Injects faults into the brokers of a lab cluster. Thread-safe; faults may overlap, even on one broker. */
 final class Injector implements Injection {
@@ -124,10 +128,10 @@ final class Injector implements Injection {
         for (BrokerHost host : hosts) {
             // An overlapping fault must not cut the power again, or start a broker that the first keeps down.
             if (downtime.begin(host)) {
-                end.on(host);
                 hit.add(host);
             }
         }
+        atOnce(hit, end);
         return () -> {
             for (BrokerHost host : hosts) {
                 if (hit.contains(host)) {
@@ -136,6 +140,23 @@ final class Injector implements Injection {
                 downtime.end(host);
             }
         };
+    }
+
+    /** Stopping a disk or a process can take seconds, in which the other brokers would elect a leader and sync. */
+    private static void atOnce(List<BrokerHost> hosts, HostAction action) throws IOException, InterruptedException {
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            List<Future<BrokerHost>> actions = hosts.stream()
+                    .map(host -> threads.submit(() -> {
+                        action.on(host);
+                        return host;
+                    }))
+                    .toList();
+            for (Future<BrokerHost> each : actions) {
+                each.get();
+            }
+        } catch (ExecutionException e) {
+            throw new IOException("cannot take a broker down: " + e.getCause(), e);
+        }
     }
 
     /** Corrupts files. If the journal is affected, the broker may fail to start and then gets an empty disk. */

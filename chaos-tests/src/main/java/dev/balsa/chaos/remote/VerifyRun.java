@@ -133,7 +133,7 @@ public final class VerifyRun {
                 // The cluster has to be only as healthy as it was before the run.
                 Predicate<ClusterDescription> isRecovered = now -> now.isHealthy()
                         || (!cluster.isHealthy() && now.leaderless().isEmpty());
-                phases.finish(() -> ClusterHealth.await(admin, Phases.HEAL_TIMEOUT, isRecovered, () -> {}), () -> {});
+                phases.finish(() -> ClusterHealth.await(admin, Phases.HEAL_TIMEOUT, isRecovered), () -> {});
             }
             cleanUp.announce();
         }

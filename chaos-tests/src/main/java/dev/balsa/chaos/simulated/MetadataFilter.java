@@ -1,6 +1,7 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
 import dev.balsa.raft.runtime.PeerTransport;
 import java.util.List;
@@ -14,11 +15,19 @@ record MetadataFilter(PeerTransport transport, SimulatedNetwork network, int hos
             return;
         }
         List<GroupMessage> kept = messages.stream()
-                .filter(message -> !message.group().equals(RaftGroupId.METADATA))
+                .filter(message -> !message.group().equals(RaftGroupId.METADATA) || belongsToSession(message.message()))
                 .toList();
         if (!kept.isEmpty()) {
             transport.send(brokerId, kept);
         }
+    }
+
+    /** All groups share the liveness sessions, which any of them may route. */
+    private static boolean belongsToSession(RaftMessage message) {
+        return message instanceof RaftMessage.Ping
+                || message instanceof RaftMessage.Pong
+                || message instanceof RaftMessage.Wake
+                || message instanceof RaftMessage.WakeAck;
     }
 
     @Override

@@ -24,11 +24,13 @@ final class RetentionLoad {
     private final List<Topic> topics = new ArrayList<>();
     private final List<RetentionScanner> scanners = new ArrayList<>();
     private final List<SimulatedClientProcess> writers = new ArrayList<>();
+    private final boolean hasSeveralBrokers;
     private boolean isFinishing;
 
     RetentionLoad(SimulatedClientContext context, List<SimulatedMachine> machines, Set<Feature> features) {
         this.context = context;
         this.features = features;
+        this.hasSeveralBrokers = machines.size() > 1;
         Randomness random = context.world().random("retention");
         for (String name : TOPICS) {
             Topic topic = new Topic(
@@ -75,6 +77,13 @@ final class RetentionLoad {
                         () -> changer.random().between(200, 5_000));
                 writers.add(changer);
             }
+        }
+        if (features.contains(Feature.OPTION_CHANGES) && hasSeveralBrokers) {
+            SimulatedClientProcess changer = context.newProcess();
+            changer.start(
+                    new DefaultsChanger(changer, context.workload()),
+                    () -> changer.random().between(1_000, 10_000));
+            writers.add(changer);
         }
     }
 

@@ -16,6 +16,7 @@ import java.util.TreeMap;
  */
 record RetentionOptions(
         int version, boolean deletes, boolean compacts, long retentionMs, long retentionBytes, long compactionLagMs) {
+    private static final List<String> CODECS = List.of("producer", "gzip", "uncompressed", "lz4", "zstd", "snappy");
     private static final long HOUR_MS = 3_600_000;
     private static final long WEEK_MS = 7 * 24 * HOUR_MS;
 
@@ -61,6 +62,8 @@ record RetentionOptions(
                 Long.toString(compactionLagMs),
                 "min.cleanable.dirty.ratio",
                 "0.1",
+                "compression.type",
+                CODECS.get(Math.floorMod(version + retentionMs + retentionBytes, CODECS.size())),
                 "segment.ms",
                 "700",
                 VERSION_OPTION,

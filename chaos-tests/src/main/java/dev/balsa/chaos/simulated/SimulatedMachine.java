@@ -47,6 +47,7 @@ final class SimulatedMachine {
     private static final Path QUARANTINE = DATA.resolve("quarantine");
     private static final long EPOCH_MS = 1_700_000_000_000L;
     private static final long BACKGROUND_INTERVAL_US = 10_000;
+    private static final long RESTART_DELAY_US = 500_000;
     private static final int MAX_ITERATIONS = 100_000;
     private static final long SYNC_MIN_US = 80;
     private static final long SYNC_MAX_US = 900;
@@ -81,12 +82,14 @@ final class SimulatedMachine {
     private boolean changesMembership;
     private final Map<String, String> extraOptions = new TreeMap<>();
     private int disruptions;
+    private long earlierCopiedBytes;
     private long operationsAtStart = -1;
     private long startupOperations;
     private @Nullable Runnable afterCrash;
     private @Nullable Node node;
     private @Nullable SimulatedProcess process;
     private @Nullable SimulatedPlatform platform;
+    private boolean hasJournal;
     private boolean isJournalDue;
     private boolean isJournalIdle;
     private boolean isCutPending;
@@ -190,9 +193,23 @@ final class SimulatedMachine {
         return startupOperations;
     }
 
+    boolean hasAwakeReplicas() {
+        MultiRaftHost host = platform == null ? null : platform.loops();
+        return host != null && host.awakeReplicas() > 0;
+    }
+
     int quiescentReplicas() {
         MultiRaftHost host = platform == null ? null : platform.loops();
         return host == null ? 0 : host.quiescentReplicas();
+    }
+
+    /** Returns the bytes that all processes of this machine have copied to segments, bypassing the journal. */
+    long copiedBytes() {
+        List<JournaledLogStore> stores = platform == null ? List.of() : platform.stores();
+        return earlierCopiedBytes
+                + stores.stream()
+                        .mapToLong(store -> store.stats().copiedBytes())
+                        .sum();
     }
 
     /** Returns how often the process has been stopped or paused. */
@@ -299,6 +316,7 @@ final class SimulatedMachine {
                 throw new InvariantViolation("no-exception", "broker " + id + ": " + e, e);
             }
         }
+        hasJournal |= process != null && node != null && node.broker() != null;
         MetadataImage image = image();
         if (image.version() != watchedVersion) {
             watchedVersion = image.version();
@@ -319,6 +337,9 @@ final class SimulatedMachine {
             if (changesMembership && reason.contains("was decommissioned")) {
                 wipe();
                 start();
+            } else if (!hasJournal && reason.contains("No space left on device")) {
+                // A new broker cannot create its journal on a full disk. It must start once there is space.
+                world.queue().in(RESTART_DELAY_US, this::start);
             } else if (mistake == Misconfiguration.NONE) {
                 exitListener.onExit(this, reason);
             }
@@ -373,6 +394,7 @@ final class SimulatedMachine {
     private void terminate(SimulatedProcess self) {
         isCutPending = false;
         disruptions++;
+        earlierCopiedBytes = copiedBytes();
         self.die();
         process = null;
         platform = null;
@@ -468,6 +490,7 @@ final class SimulatedMachine {
     void wipe() {
         checkQuarantine();
         mayBeRolledBack = false;
+        hasJournal = false;
         disk = new CrashFs(random.nextLong());
         deleteState();
     }

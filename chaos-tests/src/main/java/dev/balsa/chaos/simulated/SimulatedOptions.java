@@ -70,7 +70,7 @@ public record SimulatedOptions(
             default -> features.addAll(List.of(Feature.PRODUCE, Feature.GROUPS, Feature.TOPIC_CHURN));
         }
         if (membership) {
-            features.add(Feature.MEMBERSHIP);
+            features.addAll(List.of(Feature.MEMBERSHIP, Feature.SEGMENT_COPIES));
         }
         if (operatorFaults > 0) {
             features.add(Feature.OPERATOR_FAULTS);

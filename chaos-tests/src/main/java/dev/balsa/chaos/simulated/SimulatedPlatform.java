@@ -85,7 +85,7 @@ final class SimulatedPlatform implements BrokerPlatform {
             return new InlineExecutor();
         }
         LongSupplier delayUs =
-                name.equals(SEGMENT_READS) ? () -> random.between(HANDOVER_US, READ_MAX_US) : () -> HANDOVER_US;
+                name.startsWith(SEGMENT_READS) ? () -> random.between(HANDOVER_US, READ_MAX_US) : () -> HANDOVER_US;
         return new SimulatedExecutor(process, delayUs);
     }
 
@@ -97,12 +97,13 @@ final class SimulatedPlatform implements BrokerPlatform {
     @Override
     public LogDirectories logs(FileIo files, List<Path> directories, LogStoreSettings settings) throws IOException {
         LogStoreSettings small = new LogStoreSettings(
-                JOURNAL_FILE_BYTES,
-                JOURNAL_FILES,
-                SEGMENTS,
-                settings.queueBytes(),
-                settings.memoryBytes(),
-                RESERVE_BYTES);
+                        JOURNAL_FILE_BYTES,
+                        JOURNAL_FILES,
+                        SEGMENTS,
+                        settings.queueBytes(),
+                        settings.memoryBytes(),
+                        RESERVE_BYTES)
+                .withCopyMinLagBytes(settings.copyMinLagBytes());
         LogDirectories opened = LogDirectories.stepped(files, directories, small, world::nowNanos);
         logs = opened;
         return opened;

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param events steps of the simulation
  * @param traceHash equal for two runs of one seed with one set of options, in whichever JVM
+ * @param copiedBytes the entries that lagging replicas copied to their segments, bypassing the journal
  * @param checkResult covers the history up to the end of the run, or up to {@code violation}
  * @param violation what ended the run, null if it came to its end
  * @param tail the last events, oldest first
@@ -26,6 +27,7 @@ public record SimulatedResult(
         long events,
         long simulatedMs,
         long traceHash,
+        long copiedBytes,
         History history,
         CheckResult checkResult,
         @Nullable Throwable violation,
@@ -55,6 +57,9 @@ public record SimulatedResult(
                 checkResult.statistics().recordsAcknowledged(),
                 checkResult.statistics().recordsReturned(),
                 checkResult.statistics().faultCount());
+        if (copiedBytes > 0) {
+            statistics += copiedBytes + " bytes copied, ";
+        }
         if (checkResult.statistics().transactions().total() > 0) {
             statistics += checkResult.statistics().transactions() + ", ";
         }

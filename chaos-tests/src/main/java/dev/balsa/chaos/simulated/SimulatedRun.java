@@ -21,6 +21,7 @@ import dev.balsa.chaos.workload.FinalCommittedReader;
 import dev.balsa.chaos.workload.FinalKeyReader;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.chaos.workload.RawClient;
+import dev.balsa.chaos.workload.SessionReader;
 import dev.balsa.chaos.workload.Topics;
 import dev.balsa.chaos.workload.TransactionLoad;
 import dev.balsa.chaos.workload.WorkloadContext;
@@ -147,8 +148,14 @@ public final class SimulatedRun {
         if (isSwarm && world.random("balance").chance(0.5)) {
             machines.forEach(machine -> machine.addOptions(Map.of("leader.rebalance.delay.ms", "2000")));
         }
+        if (features.contains(Feature.SEGMENT_COPIES)) {
+            machines.forEach(machine -> machine.addOptions(Map.of("replica.copy.min.lag.bytes", "1")));
+        }
         if (hasCompaction || retention != null) {
             machines.forEach(machine -> machine.addOptions(CompactionLoad.BROKER_OPTIONS));
+        }
+        if (features.contains(Feature.FOLLOWER_READS)) {
+            machines.forEach(machine -> machine.addOptions(Map.of("broker.rack", SessionReader.rackOf(machine.id()))));
         }
         adminProcess = context.newProcess();
         admin = new SimulatedAdmin(adminProcess, context.workload(), machines);
@@ -294,6 +301,7 @@ public final class SimulatedRun {
                 queue.events(),
                 queue.nowUs() / 1_000,
                 trace.hash(),
+                machines.stream().mapToLong(SimulatedMachine::copiedBytes).sum(),
                 history,
                 checkResult,
                 violation,
@@ -448,13 +456,15 @@ public final class SimulatedRun {
     }
 
     private void awaitQuiescence() {
+
         await(
-                "the idle partitions are quiescent",
+                "the idle partitions and the internal groups are quiescent",
                 SETTLE_MS,
                 () -> machines.stream()
-                                .mapToInt(SimulatedMachine::quiescentReplicas)
-                                .sum()
-                        == IDLE_PARTITIONS * REPLICAS);
+                                        .mapToInt(SimulatedMachine::quiescentReplicas)
+                                        .sum()
+                                >= IDLE_PARTITIONS * REPLICAS + machines.size()
+                        && machines.stream().noneMatch(SimulatedMachine::hasAwakeReplicas));
     }
 
     /** Only the controller's image is read through the API, but every broker enforces its own. */

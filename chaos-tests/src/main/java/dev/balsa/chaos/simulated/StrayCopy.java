@@ -38,7 +38,10 @@ final class StrayCopy {
     }
 
     private void recover(SimulatedMachine copy, Runnable then) {
-        boolean isAlone = context.world().random("stray-copy").chance(0.5);
+        // A broker that is being decommissioned hosts no new replica, so its recovery asks for empty brokers.
+        boolean isLeaving = machines.stream()
+                .anyMatch(machine -> machine.image().membership().isDecommissioning(copy.id()));
+        boolean isAlone = context.world().random("stray-copy").chance(0.5) && !isLeaving;
         for (SimulatedMachine machine : isAlone ? List.of(original) : machines) {
             site.add(machine.id() == copy.id() ? copy : machine.emptyTwin());
         }

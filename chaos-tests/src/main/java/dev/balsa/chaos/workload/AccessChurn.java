@@ -5,16 +5,18 @@ import dev.balsa.chaos.history.Response;
 import dev.balsa.proto.v1.AclEntry;
 import dev.balsa.proto.v1.AclOperationType;
 import dev.balsa.proto.v1.AclResourceType;
+import dev.balsa.proto.v1.AlterClientQuotaRequest;
+import dev.balsa.proto.v1.ClientQuotaEntity;
+import dev.balsa.proto.v1.ClientQuotaEntry;
 import dev.balsa.proto.v1.CreateAclsRequest;
 import dev.balsa.proto.v1.DeleteAclsRequest;
 import dev.balsa.proto.v1.ListAclsRequest;
 import dev.balsa.proto.v1.ListAclsResponse;
-import dev.balsa.proto.v1.ListQuotasRequest;
-import dev.balsa.proto.v1.QuotaEntry;
+import dev.balsa.proto.v1.ListClientQuotasRequest;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
-import dev.balsa.proto.v1.SetQuotaRequest;
 import dev.balsa.proto.v1.SetUserRequest;
 import io.grpc.MethodDescriptor;
+import java.util.Map;
 import java.util.function.ToLongFunction;
 
 /**
@@ -27,6 +29,7 @@ final class AccessChurn extends TopicClient {
     private static final long ABSENT = 0;
 
     private static final long RATE = 1 << 20;
+    private static final String RATE_KEY = "producer_byte_rate";
     private static final int STEPS = 8;
 
     private int step = -1;
@@ -82,22 +85,31 @@ final class AccessChurn extends TopicClient {
                 read(
                         "/quota",
                         isQuotaKnown,
-                        SecurityServiceGrpc.getListQuotasMethod(),
-                        ListQuotasRequest.getDefaultInstance(),
+                        SecurityServiceGrpc.getListClientQuotasMethod(),
+                        ListClientQuotasRequest.getDefaultInstance(),
                         listing -> listing.getQuotasList().stream()
-                                .filter(quota -> quota.getPrincipal().equals(principal()))
-                                .mapToLong(QuotaEntry::getProduceBytesPerSecond)
+                                .filter(quota -> quota.getEntity().equals(entity()))
+                                .mapToLong(quota -> (long) quota.getValuesOrDefault(RATE_KEY, 0))
                                 .sum());
         }
     }
 
+    /** Alternates between the two formats of a quota's metadata record. */
+    private ClientQuotaEntity entity() {
+        ClientQuotaEntity.Builder entity = ClientQuotaEntity.newBuilder().setUser(user());
+        return (round % 2 == 0 ? entity.setClientId("churn") : entity).build();
+    }
+
     private void setQuota(long rate) {
-        SetQuotaRequest request = SetQuotaRequest.newBuilder()
-                .setQuota(QuotaEntry.newBuilder().setPrincipal(principal()).setProduceBytesPerSecond(rate))
+        AlterClientQuotaRequest request = AlterClientQuotaRequest.newBuilder()
+                .addRemoveKeys(RATE_KEY)
+                .setQuota(ClientQuotaEntry.newBuilder()
+                        .setEntity(entity())
+                        .putAllValues(rate == ABSENT ? Map.of() : Map.of(RATE_KEY, (double) rate)))
                 .build();
         change(
                 new Request.Write(user() + "/quota", rate),
-                SecurityServiceGrpc.getSetQuotaMethod(),
+                SecurityServiceGrpc.getAlterClientQuotaMethod(),
                 request,
                 () -> isQuotaKnown = true);
     }

@@ -1,19 +1,23 @@
 package dev.balsa.chaos.workload;
 
+import com.google.protobuf.ByteString;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.common.record.Murmur2;
 import dev.balsa.proto.v1.CommittedWrite;
 import dev.balsa.proto.v1.OffsetCommit;
+import dev.balsa.proto.v1.PartitionWrite;
 import dev.balsa.proto.v1.TransactionOffsets;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
 import dev.balsa.proto.v1.WriteTransactionRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
@@ -53,7 +57,8 @@ final class AtomicWriter extends RawClient {
         List<PendingOperation> sends = new ArrayList<>();
         for (TopicPartition partition : context.somePartitions(random, TransactionLoad.MAX_PARTITIONS)) {
             long[] values = context.nextValues(random.between(1, 3));
-            request.addWrites(RawProduce.write(partition, values));
+            PartitionWrite.Builder write = RawProduce.write(partition, values);
+            request.addWrites(number % 2 == 0 ? byKey(write, partition) : write);
             // Not idempotent, because an attempt that aborts leaves a copy of the records.
             sends.add(invoke(new Request.Send(partition.toString(), AckLevel.ALL, false, values, number)));
         }
@@ -87,6 +92,21 @@ final class AtomicWriter extends RawClient {
                     }
                     endTurn();
                 });
+    }
+
+    /** Replaces the partition by a key for which the broker has to choose it. */
+    private PartitionWrite.Builder byKey(PartitionWrite.Builder write, TopicPartition partition) {
+        int count = (int) context.partitions().stream()
+                .filter(other -> other.topic().equals(partition.topic()))
+                .count();
+        ByteString key = IntStream.iterate(0, i -> i + 1)
+                .mapToObj(i -> ByteString.copyFromUtf8(Integer.toString(i)))
+                .filter(candidate -> Murmur2.partition(candidate.toByteArray(), count) == partition.partition())
+                .findFirst()
+                .orElseThrow();
+        write.getTargetBuilder().clearPartition();
+        write.getRecordsBuilder().getRecordsBuilderList().forEach(record -> record.setKey(key));
+        return write;
     }
 
     private static Response.Sent sent(CommittedWrite write) {

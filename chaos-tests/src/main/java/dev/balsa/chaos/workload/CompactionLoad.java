@@ -1,6 +1,7 @@
 package dev.balsa.chaos.workload;
 
 import dev.balsa.client.TopicPartition;
+import dev.balsa.proto.v1.FetchConsistency;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -44,8 +45,8 @@ public final class CompactionLoad {
     }
 
     /** Reads the topic that keeps its tombstones, over and over. */
-    RawClient scanner(ClientProcess process) {
-        return new KeyScanner(process, topics.getLast());
+    RawClient scanner(ClientProcess process, FetchConsistency consistency) {
+        return new KeyScanner(process, topics.getLast(), consistency);
     }
 
     List<Function<ClientProcess, RawClient>> movers() {

@@ -2,6 +2,7 @@ package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.FetchConsistency;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
@@ -27,7 +28,7 @@ public final class FinalKeyReader extends KeyReader {
     private @Nullable List<KeyLedger.Read> previous;
 
     FinalKeyReader(ClientProcess process, CompactionLoad.Topic topic, boolean awaitsCompaction) {
-        super(process, topic);
+        super(process, topic, FetchConsistency.FETCH_CONSISTENCY_LEADER);
         this.awaitsCompaction = awaitsCompaction;
     }
 

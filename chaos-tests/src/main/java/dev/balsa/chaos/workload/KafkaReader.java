@@ -21,7 +21,10 @@ final class KafkaReader implements Client {
         this.clients = clients;
         this.readCommitted = readCommitted;
         this.consumer = clients.consumer(
-                process, Map.of("isolation.level", readCommitted ? "read_committed" : "read_uncommitted"));
+                process,
+                readCommitted
+                        ? Map.of("isolation.level", "read_committed", "client.rack", SessionReader.rackOf(1))
+                        : Map.of("isolation.level", "read_uncommitted"));
         List<TopicPartition> partitions = clients.context().partitions().stream()
                 .map(partition -> new TopicPartition(partition.topic(), partition.partition()))
                 .toList();

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.proto.v1.FetchConsistency;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchServiceGrpc;
@@ -15,14 +16,17 @@ abstract class KeyReader extends RawClient {
     private static final int FETCH_BYTES = 16 << 10;
 
     final CompactionLoad.Topic topic;
+    private final FetchConsistency consistency;
 
-    KeyReader(ClientProcess process, CompactionLoad.Topic topic) {
+    KeyReader(ClientProcess process, CompactionLoad.Topic topic, FetchConsistency consistency) {
         super(process, topic.context());
         this.topic = topic;
+        this.consistency = consistency;
     }
 
     final void fetch(long offset, BiConsumer<FetchedData, List<KeyLedger.Read>> done, Consumer<FailedCall> failed) {
         FetchRequest request = FetchRequest.newBuilder()
+                .setConsistency(consistency)
                 .setIsolationLevel(IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED)
                 .addPartitions(FetchPartition.newBuilder()
                         .setTarget(RawProduce.wire(topic.partition()))

@@ -3,14 +3,15 @@ package dev.balsa.chaos.workload;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
+import dev.balsa.proto.v1.FetchConsistency;
 import java.util.List;
 
 /** Reads a compacted topic from its start again and again, and reports tombstones that are gone too early. */
 final class KeyScanner extends KeyReader {
     private long position;
 
-    KeyScanner(ClientProcess process, CompactionLoad.Topic topic) {
-        super(process, topic);
+    KeyScanner(ClientProcess process, CompactionLoad.Topic topic, FetchConsistency consistency) {
+        super(process, topic, consistency);
     }
 
     @Override

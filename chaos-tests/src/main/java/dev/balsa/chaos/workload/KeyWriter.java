@@ -68,6 +68,7 @@ final class KeyWriter extends RawClient {
                 .setPartitions(1)
                 .setReplicationFactor(Math.min(3, process.brokerCount()))
                 .putConfigs("cleanup.policy", "compact")
+                .putConfigs("compression.type", "lz4")
                 .putConfigs("max.compaction.lag.ms", "300")
                 .putConfigs("delete.retention.ms", Long.toString(topic.deleteRetentionMs()))
                 .build();

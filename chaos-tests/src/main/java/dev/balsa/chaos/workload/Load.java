@@ -28,6 +28,7 @@ public final class Load implements AutoCloseable {
             new Sender.Style(AckLevel.LEADER, false, 2),
             new Sender.Style(AckLevel.NONE, false, 2));
     private static final List<String> COMPRESSIONS = List.of("none", "gzip", "snappy", "lz4", "zstd");
+    private static final int LIBRARY_APPENDERS = 12;
     private static final int KAFKA_MEMBERS = 2;
     private static final int MEMBERS = 3;
     private static final int SESSION_MS = 6_000;
@@ -111,6 +112,11 @@ public final class Load implements AutoCloseable {
             case KAFKA -> kafka(sendsPerSecond);
             case MOVES -> other(kind, MOVES_PER_SECOND, process -> new Reassigner(process, context, admin()));
             case TRANSACTIONS -> transactions(sendsPerSecond);
+            case APPENDS -> {
+                for (int i = 0; i < LIBRARY_APPENDERS; i++) {
+                    sender(kind, sendsPerSecond, process -> new Appender(process, context, bootstrap));
+                }
+            }
             case COMPACTION -> {
                 if (kinds.size() == 1) {
                     // The other checkers need traffic on the main topic.

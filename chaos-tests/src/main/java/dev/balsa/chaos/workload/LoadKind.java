@@ -21,6 +21,7 @@ public enum LoadKind {
     IDLE("one write every few seconds to each of many partitions, which quiesce in between; not a default"),
     KAFKA("producers, consumers, transactions and groups of every protocol, using kafka-clients; not a default"),
     COMPACTION("values and tombstones on compacted topics, checked on every replica; not a default"),
+    APPENDS("sixteen writers that race with conditional appends for one partition; not a default"),
     MOVES("leadership transfers and partition reassignments under load"),
     TRANSACTIONS(
             "transactions that commit, abort, time out and are fenced, with late requests, and read_committed consumers");
@@ -65,7 +66,7 @@ public enum LoadKind {
      * controllers and other topics as they are.
      */
     public static Set<LoadKind> all() {
-        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION));
+        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION, APPENDS));
     }
 
     public static Optional<LoadKind> ofText(String text) {

@@ -180,7 +180,7 @@ public abstract class RawClient {
                 });
     }
 
-    private static IsolationLevel isolation(boolean readCommitted) {
+    static IsolationLevel isolation(boolean readCommitted) {
         return readCommitted
                 ? IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED
                 : IsolationLevel.ISOLATION_LEVEL_UNSPECIFIED;

@@ -51,7 +51,7 @@ final class RawProduce {
         return PartitionWrite.newBuilder().setTarget(wire(partition)).setEncodedBatch(bytes);
     }
 
-    private static ProduceRequest request(AckLevel acks, PartitionWrite.Builder write) {
+    static ProduceRequest request(AckLevel acks, PartitionWrite.Builder write) {
         return ProduceRequest.newBuilder()
                 .setAcks(wire(acks))
                 .setTimeoutMs(TIMEOUT_MS)

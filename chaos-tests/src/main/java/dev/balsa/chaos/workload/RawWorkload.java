@@ -2,6 +2,7 @@ package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.plan.Feature;
+import dev.balsa.proto.v1.FetchConsistency;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -104,13 +105,51 @@ public enum RawWorkload {
             sender(LoadKind.COMPACTION, TransactionLoad::perSecond),
             simulated("write-keys", 1, 500, Feature.COMPACTION)),
     KEY_SCANNER(
-            one((process, topics) -> topics.compaction().scanner(process)),
+            one((process, topics) -> topics.compaction().scanner(process, FetchConsistency.FETCH_CONSISTENCY_LEADER)),
             other(LoadKind.COMPACTION, 20),
             simulated("read-keys", 1, 500, Feature.COMPACTION)),
     KEY_MOVERS(
             topics -> topics.compaction().movers(),
             other(LoadKind.COMPACTION, 1),
-            simulated("moves", 1, 3_000, Feature.COMPACTION, Feature.MOVES));
+            simulated("moves", 1, 3_000, Feature.COMPACTION, Feature.MOVES)),
+    SESSION_READER(
+            one((process, topics) ->
+                    new SessionReader(process, topics.main(), /* readsFollowers= */ false, /* readCommitted= */ false)),
+            other(LoadKind.RAW, 10),
+            simulated("fetch-sessions", 1, 200, Feature.FETCH_SESSIONS)),
+    COMMITTED_SESSION_READER(
+            one((process, topics) ->
+                    new SessionReader(process, topics.main(), /* readsFollowers= */ false, /* readCommitted= */ true)),
+            other(LoadKind.TRANSACTIONS, 10),
+            simulated("fetch-sessions", 1, 200, Feature.FETCH_SESSIONS, Feature.TRANSACTIONS)),
+    IDLE_SESSION_READER(
+            one((process, topics) ->
+                    new SessionReader(process, topics.idle(), /* readsFollowers= */ false, /* readCommitted= */ false)),
+            other(LoadKind.IDLE, 10),
+            simulated("fetch-sessions", 1, 200, Feature.FETCH_SESSIONS, Feature.IDLE)),
+    FOLLOWER_READER(
+            one((process, topics) ->
+                    new SessionReader(process, topics.main(), /* readsFollowers= */ true, /* readCommitted= */ false)),
+            other(LoadKind.RAW, 10),
+            simulated("follower-reads", 1, 200, Feature.FOLLOWER_READS)),
+    COMMITTED_FOLLOWER_READER(
+            one((process, topics) ->
+                    new SessionReader(process, topics.main(), /* readsFollowers= */ true, /* readCommitted= */ true)),
+            other(LoadKind.TRANSACTIONS, 10),
+            simulated("follower-reads", 1, 200, Feature.FOLLOWER_READS, Feature.TRANSACTIONS)),
+    IDLE_FOLLOWER_READER(
+            one((process, topics) ->
+                    new SessionReader(process, topics.idle(), /* readsFollowers= */ true, /* readCommitted= */ false)),
+            other(LoadKind.IDLE, 10),
+            simulated("follower-reads", 1, 200, Feature.FOLLOWER_READS, Feature.IDLE)),
+    FOLLOWER_KEY_SCANNER(
+            one((process, topics) -> topics.compaction().scanner(process, FetchConsistency.FETCH_CONSISTENCY_FOLLOWER)),
+            other(LoadKind.COMPACTION, 10),
+            simulated("follower-reads", 1, 500, Feature.FOLLOWER_READS, Feature.COMPACTION)),
+    APPENDERS(
+            topics -> Collections.nCopies(4, process -> new RawAppender(process, topics.main())),
+            sender(LoadKind.APPENDS, rate -> rate),
+            simulated("appends", 1, 800, Feature.PRODUCE));
 
     /** Senders are stopped first, so that their records are read. Senders and members are the clients to crash. */
     enum Role {

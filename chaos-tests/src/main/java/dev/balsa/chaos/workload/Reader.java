@@ -23,7 +23,10 @@ final class Reader implements Client {
         this.process = process;
         this.context = context;
         this.consumer = bootstrap.consumer(
-                process, Map.of("isolation.level", readCommitted ? "read_committed" : "read_uncommitted"));
+                process,
+                readCommitted
+                        ? Map.of("isolation.level", "read_committed", "client.rack", SessionReader.rackOf(1))
+                        : Map.of("isolation.level", "read_uncommitted"));
         context.recordAssignment(process);
         consumer.assign(context.partitions());
         consumer.seekToBeginning(context.partitions());

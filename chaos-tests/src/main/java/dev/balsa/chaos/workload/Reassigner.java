@@ -16,10 +16,13 @@ import java.util.OptionalInt;
  * preferred leader changes, since the checked guarantees need three replicas.
  */
 final class Reassigner implements Client {
+    private static final int CANCEL_EVERY = 3;
+
     private final int process;
     private final WorkloadContext context;
     private final BalsaAdmin admin;
     private int turn;
+    private int moves;
 
     Reassigner(int process, WorkloadContext context, BalsaAdmin admin) {
         this.process = process;
@@ -64,6 +67,9 @@ final class Reassigner implements Client {
                             .map(BrokerDescription::id)
                             .toList());
             change("replicas of " + partition + " to " + target, () -> admin.reassignPartition(partition, target));
+            if (!now.replicas().containsAll(target) && ++moves % CANCEL_EVERY == 0) {
+                change("cancel the move of " + partition, () -> admin.cancelReassignment(partition));
+            }
         }
     }
 

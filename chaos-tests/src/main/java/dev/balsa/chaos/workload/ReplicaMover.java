@@ -4,6 +4,7 @@ import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.BrokerMetadata;
+import dev.balsa.proto.v1.CancelReassignmentRequest;
 import dev.balsa.proto.v1.GetMetadataRequest;
 import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
@@ -19,6 +20,10 @@ import java.util.function.Function;
 /** Transfers the leadership of the workload's partitions, and moves their replicas if the cluster has spare brokers. */
 final class ReplicaMover extends RawClient {
     private static final double MOVE_CHANCE = 0.2;
+    private static final double CANCEL_CHANCE = 0.3;
+
+    /** About as long as a move takes, so that a cancellation meets each of its steps. */
+    private static final int MAX_CANCEL_DELAY_MS = 1_500;
 
     ReplicaMover(ClientProcess process, WorkloadContext context) {
         super(process, context);
@@ -58,7 +63,8 @@ final class ReplicaMover extends RawClient {
                     ReassignPartitionRequest.newBuilder()
                             .setTarget(RawProduce.wire(partition))
                             .addAllReplicas(target)
-                            .build());
+                            .build(),
+                    now.getReplicasList().containsAll(target) ? this::endTurn : () -> maybeCancel(partition));
         } else {
             int leader = random.pick(now.getReplicasList());
             send(
@@ -67,18 +73,36 @@ final class ReplicaMover extends RawClient {
                     TransferLeadershipRequest.newBuilder()
                             .setTarget(RawProduce.wire(partition))
                             .setToBroker(leader)
-                            .build());
+                            .build(),
+                    this::endTurn);
         }
     }
 
-    private <Q, S> void send(String what, MethodDescriptor<Q, S> method, Q request) {
+    private void maybeCancel(TopicPartition partition) {
+        if (!random.chance(CANCEL_CHANCE)) {
+            endTurn();
+            return;
+        }
+        var request = CancelReassignmentRequest.newBuilder()
+                .setTarget(RawProduce.wire(partition))
+                .build();
+        process.schedule(
+                random.between(0, MAX_CANCEL_DELAY_MS),
+                () -> send(
+                        "cancel the move of " + partition,
+                        PartitionServiceGrpc.getCancelReassignmentMethod(),
+                        request,
+                        this::endTurn));
+    }
+
+    private <Q, S> void send(String what, MethodDescriptor<Q, S> method, Q request, Runnable onSuccess) {
         PendingOperation operation = invoke(new Request.Admin(what));
         call(
                 method,
                 request,
                 response -> {
                     operation.succeeded(new Response.Done());
-                    endTurn();
+                    onSuccess.run();
                 },
                 failure -> {
                     operation.failed(failure);

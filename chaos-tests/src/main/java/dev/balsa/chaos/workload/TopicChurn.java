@@ -15,6 +15,7 @@ import io.grpc.MethodDescriptor;
 public final class TopicChurn extends TopicClient {
     private static final String INFIX = "-churn-";
     private static final int MAX_PARTITIONS = 3;
+    private static final int REPLICAS = 3;
     /** Register value of a deleted topic. A topic that never existed has no value. */
     private static final long DELETED = 0;
 
@@ -43,14 +44,7 @@ public final class TopicChurn extends TopicClient {
     @Override
     public void act() {
         switch (step++) {
-            case 0 ->
-                set(
-                        1,
-                        TopicServiceGrpc.getCreateTopicMethod(),
-                        CreateTopicRequest.newBuilder()
-                                .setName(topic())
-                                .setPartitions(1)
-                                .build());
+            case 0 -> set(1, TopicServiceGrpc.getCreateTopicMethod(), creation());
             case 2 -> addPartitions(2);
             case 4 ->
                 change(
@@ -75,6 +69,19 @@ public final class TopicChurn extends TopicClient {
             }
             default -> read();
         }
+    }
+
+    /** Every other topic has a manual assignment, which may name brokers that are down or gone. */
+    private CreateTopicRequest creation() {
+        CreateTopicRequest.Builder request = CreateTopicRequest.newBuilder().setName(topic());
+        if (topics % 2 == 0) {
+            return request.setPartitions(1).build();
+        }
+        var assignment = request.addAssignmentsBuilder();
+        for (int i = 0; i < Math.min(REPLICAS, process.brokerCount()); i++) {
+            assignment.addReplicas((topics + i) % process.brokerCount() + 1);
+        }
+        return request.build();
     }
 
     private void addPartitions(int total) {

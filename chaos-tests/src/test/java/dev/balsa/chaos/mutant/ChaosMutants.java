@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * expected anomalies, {@code test:} names a module, test class and method, and {@code file:} the source file. {@code -}
  * lines are replaced by the following {@code +} lines. Each {@code simulate:} line is a fault in the plan that {@link
  * SimulatedMutantsTest} runs, and {@code load:} selects its workload. With {@code violates:} it runs random seeds
- * instead, beginning with {@code seeds:}, until one violates one of these invariants.
+ * instead, beginning with {@code seeds:}, until one violates one of these invariants or shows such an anomaly.
  */
 final class ChaosMutants {
     private static final String SUFFIX = ".mutant";

@@ -85,7 +85,8 @@ class SimulatedMutantsTest {
     }
 
     /**
-     * Runs a seed with the features and faults that it draws, and returns the violated invariant, or an empty string.
+     * Runs a seed with the features and faults that it draws, and returns the violated invariant, the first anomaly, or
+     * an empty string.
      */
     public static final class SwarmProbe implements LongFunction<String> {
         public SwarmProbe() {}
@@ -96,7 +97,7 @@ class SimulatedMutantsTest {
             System.out.println(result);
             return result.violation() instanceof InvariantViolation violation
                     ? violation.invariant()
-                    : result.finding();
+                    : result.finding().split(":", 2)[0];
         }
     }
 

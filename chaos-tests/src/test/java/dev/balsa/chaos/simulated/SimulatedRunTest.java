@@ -9,6 +9,7 @@ import dev.balsa.chaos.check.Verdict;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.Feature;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
@@ -55,6 +56,20 @@ class SimulatedRunTest {
         assertEquals(
                 passing(22, SimulatedOptions.SWARM).traceHash(),
                 passing(22, SimulatedOptions.SWARM).traceHash());
+    }
+
+    /** In some seeds, a later write cancels every copy. */
+    @Test
+    void randomMixFinishesSegmentCopies() {
+        int copyingSeeds = 0;
+        for (long seed = 1; seed <= 30 && copyingSeeds < 3; seed++) {
+            if (Feature.draw(seed).contains(Feature.SEGMENT_COPIES)) {
+                SimulatedResult result = passing(seed, SimulatedOptions.SWARM);
+                System.out.println(result);
+                copyingSeeds += result.copiedBytes() > 0 ? 1 : 0;
+            }
+        }
+        assertEquals(3, copyingSeeds);
     }
 
     @Test

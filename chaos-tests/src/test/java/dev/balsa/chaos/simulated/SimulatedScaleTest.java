@@ -18,6 +18,9 @@ class SimulatedScaleTest {
         Traffic many = total(cluster);
 
         assertTrue(many.bytes() < 1.1 * few.bytes(), () -> "seed " + SEED + ": " + few + " became " + many);
+        assertTrue(
+                many.messages() < 28,
+                () -> "seed " + SEED + ": more than pings, probes and broker heartbeats: " + many);
         long failoverMs = cluster.failOver();
         assertTrue(failoverMs <= 2_000, () -> "seed " + SEED + ": leaders returned after " + failoverMs + " ms");
     }

@@ -1,6 +1,7 @@
 package dev.balsa.cli.access;
 
 import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
 import dev.balsa.client.admin.AclBinding;
 import java.io.IOException;
 import java.util.List;
@@ -25,7 +26,9 @@ final class AddAclCommand extends AdminCommand {
     protected void run() throws IOException {
         List<AclBinding> bindings = acls.bindings();
         List<AclBinding> created = admin().security().createAcls(bindings);
-        if (created.isEmpty()) {
+        if (terminal.isJson()) {
+            terminal.json(Json.camelCase(created));
+        } else if (created.isEmpty()) {
             terminal.line("these ACLs exist already");
         } else {
             terminal.line("added:");

@@ -1,6 +1,7 @@
 package dev.balsa.cli.access;
 
 import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -18,6 +19,6 @@ final class DeleteQuotaCommand extends AdminCommand {
     @Override
     protected void run() throws IOException {
         admin().security().deleteQuota(principal);
-        terminal.line(principal + " has no quota of its own");
+        terminal.result(Json.of("deleted", principal), principal + " has no quota of its own");
     }
 }

@@ -1,6 +1,7 @@
 package dev.balsa.cli.access;
 
 import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -16,6 +17,6 @@ final class DeleteUserCommand extends AdminCommand {
     @Override
     protected void run() throws IOException {
         admin().security().deleteUser(name);
-        terminal.line("deleted user " + name);
+        terminal.result(Json.of("deleted", name), "deleted user " + name);
     }
 }

@@ -2,13 +2,11 @@ package dev.balsa.cli.access;
 
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.Json;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.client.admin.AclBinding;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -16,9 +14,6 @@ import picocli.CommandLine.Option;
         description = "Lists ACLs.",
         footer = {"", "Examples:", "  balsa acl list", "  balsa acl list --principal User:alice"})
 final class ListAclsCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Option(
             names = "--principal",
             paramLabel = "User:NAME",
@@ -32,7 +27,7 @@ final class ListAclsCommand extends AdminCommand {
                         || acl.principal().equals(principal)
                         || acl.principal().equals("User:*"))
                 .toList();
-        if (format.isJson()) {
+        if (terminal.isJson()) {
             terminal.json(Json.camelCase(acls));
         } else {
             AclTable.lines(acls).forEach(terminal::line);

@@ -1,26 +1,21 @@
 package dev.balsa.cli.access;
 
 import dev.balsa.cli.AdminCommand;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.client.admin.UserDescription;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
         name = "list",
         description = "Lists the users that have a password.",
         footer = {"", "Example:", "  balsa user list"})
 final class ListUsersCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Override
     protected void run() throws IOException {
         List<UserDescription> users = admin().security().listUsers();
-        if (format.isJson()) {
+        if (terminal.isJson()) {
             terminal.json(users);
         } else {
             Table table = new Table("USER", "MECHANISMS");

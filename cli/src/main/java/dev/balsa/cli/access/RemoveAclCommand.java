@@ -3,6 +3,7 @@ package dev.balsa.cli.access;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.client.admin.AclBinding;
 import java.io.IOException;
 import java.util.List;
@@ -24,7 +25,11 @@ final class RemoveAclCommand extends AdminCommand {
         if (deleted.isEmpty()) {
             throw new CommandFailure(ExitCode.NOT_FOUND, "there is no such ACL, nothing was changed", "balsa acl list");
         }
-        terminal.line("removed:");
-        AclTable.lines(deleted).forEach(terminal::line);
+        if (terminal.isJson()) {
+            terminal.json(Json.camelCase(deleted));
+        } else {
+            terminal.line("removed:");
+            AclTable.lines(deleted).forEach(terminal::line);
+        }
     }
 }

@@ -3,8 +3,9 @@ package dev.balsa.cli.access;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
+import dev.balsa.cli.Units;
 import dev.balsa.client.admin.ClientQuota;
-import dev.balsa.common.config.ConfigType;
 import java.io.IOException;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -46,12 +47,12 @@ final class SetQuotaCommand extends AdminCommand {
         }
         ClientQuota quota = new ClientQuota(principal, rate(produceRate), rate(fetchRate));
         admin().security().setQuota(quota);
-        terminal.line("set the quota of " + principal);
+        terminal.result(Json.camelCase(quota), "set the quota of " + principal);
     }
 
     private static OptionalLong rate(@Nullable String text) {
         try {
-            return text == null ? OptionalLong.empty() : OptionalLong.of(ConfigType.parseBytes(text));
+            return text == null ? OptionalLong.empty() : OptionalLong.of(Units.bytes(text));
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(
                     ExitCode.USAGE, "'" + text + "' is not a rate", "a number of bytes, such as 500KiB or 10MiB");

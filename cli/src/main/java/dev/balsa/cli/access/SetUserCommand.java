@@ -3,6 +3,7 @@ package dev.balsa.cli.access;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
@@ -38,7 +39,9 @@ final class SetUserCommand extends AdminCommand {
     protected void run() throws IOException {
         String password = file == null ? prompt() : read(file);
         admin().security().setUser(name, password);
-        terminal.line("set the password of " + name + ", whose principal is User:" + name);
+        terminal.result(
+                Json.of("name", name, "principal", "User:" + name),
+                "set the password of " + name + ", whose principal is User:" + name);
     }
 
     private static String read(String file) throws IOException {

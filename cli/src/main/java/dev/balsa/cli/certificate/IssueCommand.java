@@ -3,6 +3,7 @@ package dev.balsa.cli.certificate;
 import dev.balsa.broker.security.CertificateAuthority;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Profile;
 import dev.balsa.cli.Terminal;
 import java.io.IOException;
@@ -78,9 +79,11 @@ final class IssueCommand implements Callable<Integer> {
                 hosts,
                 Instant.now().plus(Duration.ofDays(days)),
                 CertificateAuthority.files(chosen, name));
-        terminal.line("certificate: " + issued.certificate());
-        terminal.line("key: " + issued.key());
-        terminal.line("CA: " + authority.certificateFile());
+        terminal.result(
+                Json.of("certificate", issued.certificate(), "key", issued.key(), "ca", authority.certificateFile()),
+                "certificate: " + issued.certificate(),
+                "key: " + issued.key(),
+                "CA: " + authority.certificateFile());
         return ExitCode.OK;
     }
 

@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
             HealthCommand.class,
             DisksCommand.class,
             LimitsCommand.class,
+            ElectionsCommand.class,
             RebalanceCommand.class,
             FeaturesCommand.class,
             RecoverCommand.class

@@ -2,7 +2,6 @@ package dev.balsa.cli.cluster;
 
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.Json;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
@@ -13,16 +12,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
         name = "disks",
         description = "Shows the state, corruption and write statistics of the data directories of all live brokers.",
         footer = {"", "Example:", "  balsa cluster disks"})
 final class DisksCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     private record Disk(int broker, DataDirectoryDescription directory) {}
 
     @Override
@@ -35,7 +30,7 @@ final class DisksCommand extends AdminCommand {
                         .forEach(directory -> disks.add(new Disk(broker.id(), directory)));
             }
         }
-        if (format.isJson()) {
+        if (terminal.isJson()) {
             terminal.json(disks.stream()
                     .map(disk -> Json.object(Map.of("broker", disk.broker()), disk.directory()))
                     .toList());

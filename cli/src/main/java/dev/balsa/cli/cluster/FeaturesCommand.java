@@ -35,6 +35,10 @@ final class FeaturesCommand extends AdminCommand {
                                 .orElse(features.level()));
                 features = admin.maintenance().describeFeatures();
             }
+            if (terminal.isJson()) {
+                terminal.json(features);
+                return;
+            }
             terminal.line("feature level " + features.level());
             Table table = new Table("BROKER", "MIN LEVEL", "MAX LEVEL");
             features.brokers().forEach(broker -> table.row(broker.broker(), broker.min(), broker.max()));

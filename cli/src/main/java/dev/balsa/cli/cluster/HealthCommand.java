@@ -2,6 +2,7 @@ package dev.balsa.cli.cluster;
 
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.ClusterDescription;
@@ -24,9 +25,17 @@ final class HealthCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.healthCheckOptions())) {
+        try (BalsaAdmin admin = new BalsaAdmin(connection.connectForHealthCheck(terminal))) {
             ClusterDescription cluster = admin.describeCluster();
-            if (cluster.isHealthy()) {
+            if (terminal.isJson()) {
+                terminal.json(Json.of(
+                        "healthy",
+                        cluster.isHealthy(),
+                        "problems",
+                        cluster.problems(),
+                        "warnings",
+                        cluster.warnings()));
+            } else if (cluster.isHealthy()) {
                 terminal.line("healthy: " + cluster.brokers().size() + " brokers alive, " + cluster.partitions()
                         + " partitions online and fully replicated");
             } else {

@@ -2,7 +2,6 @@ package dev.balsa.cli.cluster;
 
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.Json;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.client.admin.BrokerDescription;
 import java.io.IOException;
@@ -12,7 +11,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
         name = "limits",
@@ -21,9 +19,6 @@ import picocli.CommandLine.Mixin;
         footer = {"", "Example:", "  balsa cluster limits"})
 final class LimitsCommand extends AdminCommand {
     private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
-
-    @Mixin
-    private OutputFormat format = new OutputFormat();
 
     private record Use(int broker, BrokerDescription.Limit limit) {}
 
@@ -36,7 +31,7 @@ final class LimitsCommand extends AdminCommand {
         List<Use> uses = brokers.stream()
                 .flatMap(broker -> broker.limits().stream().map(limit -> new Use(broker.id(), limit)))
                 .toList();
-        if (format.isJson()) {
+        if (terminal.isJson()) {
             terminal.json(uses.stream()
                     .map(use -> Json.object(Map.of("broker", use.broker()), use.limit()))
                     .toList());

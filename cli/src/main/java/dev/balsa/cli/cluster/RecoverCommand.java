@@ -3,6 +3,7 @@ package dev.balsa.cli.cluster;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Table;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -10,10 +11,10 @@ import dev.balsa.client.admin.MaintenanceAdmin;
 import dev.balsa.client.admin.RecoveryPlan;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
@@ -47,12 +48,16 @@ final class RecoverCommand extends AdminCommand {
         BalsaAdmin admin = admin();
         RecoveryPlan plan = admin.maintenance().planRecovery();
         print(plan);
+        List<RecoveryPlan.Partition> partitions = plan.partitions();
         if (execute) {
             // Also with an empty plan: the last step of an interrupted recovery may not be durable yet.
-            execute(admin.maintenance(), plan);
+            partitions = execute(admin.maintenance(), plan);
         } else if (!plan.complete()) {
             printNextCommand(plan.unreachableBrokers());
         }
+        terminal.result(Json.object(
+                Json.of("executed", execute),
+                new RecoveryPlan(execute || plan.complete(), partitions, plan.unreachableBrokers())));
     }
 
     private void print(RecoveryPlan plan) {
@@ -75,7 +80,8 @@ final class RecoverCommand extends AdminCommand {
     private static String loss(RecoveryPlan.Partition partition) {
         boolean everything = partition.sourceBroker() < 0;
         return switch (partition.partition().topic()) {
-            case "__metadata" -> "topics and changes that no running broker has seen";
+            case "__metadata" ->
+                "topics and changes that no running broker has seen; an earlier, shorter retention applies again";
             case "__groups" -> everything ? "ALL committed offsets of its groups" : "the latest offset commits";
             case "__transactions" ->
                 everything
@@ -99,16 +105,17 @@ final class RecoverCommand extends AdminCommand {
                 + (unreachable.isEmpty() ? "" : " --lost-brokers " + ids(unreachable)));
     }
 
-    private void execute(MaintenanceAdmin admin, RecoveryPlan initial) {
-        Set<TopicPartition> seen = new HashSet<>();
-        initial.partitions().forEach(partition -> seen.add(partition.partition()));
+    /** Returns the recovered partitions, which may be more than were planned. */
+    private List<RecoveryPlan.Partition> execute(MaintenanceAdmin admin, RecoveryPlan initial) {
+        Map<TopicPartition, RecoveryPlan.Partition> seen = new LinkedHashMap<>();
+        initial.partitions().forEach(partition -> seen.put(partition.partition(), partition));
         int fewest = Integer.MAX_VALUE;
         long progressNanos = System.nanoTime();
         for (RecoveryPlan plan = admin.advanceRecovery(lostBrokers);
                 !plan.complete();
                 plan = admin.advanceRecovery(lostBrokers)) {
             for (RecoveryPlan.Partition partition : plan.partitions()) {
-                if (seen.add(partition.partition())) {
+                if (seen.putIfAbsent(partition.partition(), partition) == null) {
                     terminal.line("Also recovering " + partition.partition() + "; may be lost: " + loss(partition));
                 }
             }
@@ -128,6 +135,7 @@ final class RecoverCommand extends AdminCommand {
             terminal.line(
                     "Recovery is complete. Partitions may have a single copy until `balsa cluster health` succeeds.");
         }
+        return List.copyOf(seen.values());
     }
 
     private static Optional<String> blocker(RecoveryPlan plan) {

@@ -4,7 +4,6 @@ import com.google.gson.JsonObject;
 import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Json;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -27,14 +26,11 @@ final class StatusCommand implements Callable<Integer> {
     @Mixin
     private Connection connection = new Connection();
 
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Override
     public Integer call() throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(connection.healthCheckOptions())) {
+        try (BalsaAdmin admin = new BalsaAdmin(connection.connectForHealthCheck(terminal))) {
             ClusterDescription cluster = admin.describeCluster();
-            if (format.isJson()) {
+            if (terminal.isJson()) {
                 terminal.json(document(cluster));
             } else {
                 show(cluster);

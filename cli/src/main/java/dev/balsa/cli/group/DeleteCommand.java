@@ -1,6 +1,7 @@
 package dev.balsa.cli.group;
 
 import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -23,6 +24,6 @@ final class DeleteCommand extends AdminCommand {
             terminal.confirm("Delete group " + group + " and its committed offsets?", "--yes");
         }
         admin().groups().delete(group);
-        terminal.line("deleted " + group);
+        terminal.result(Json.of("deleted", group), "deleted " + group);
     }
 }

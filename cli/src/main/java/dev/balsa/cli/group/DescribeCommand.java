@@ -1,10 +1,8 @@
 package dev.balsa.cli.group;
 
 import dev.balsa.cli.AdminCommand;
-import dev.balsa.cli.OutputFormat;
 import java.io.IOException;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -13,9 +11,6 @@ import picocli.CommandLine.Parameters;
         description = "Shows the members of a group and their assigned partitions.",
         footer = {"", "Examples:", "  balsa group describe billing", "  balsa group describe billing --history"})
 final class DescribeCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Parameters(paramLabel = "GROUP", description = "Name of the group.")
     private String group = "";
 
@@ -24,6 +19,6 @@ final class DescribeCommand extends AdminCommand {
 
     @Override
     protected void run() throws IOException {
-        GroupView.show(admin().groups().describe(group, history), history, terminal, format);
+        GroupView.show(admin().groups().describe(group, history), history, terminal);
     }
 }

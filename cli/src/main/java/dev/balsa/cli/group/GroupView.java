@@ -1,6 +1,5 @@
 package dev.balsa.cli.group;
 
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.TopicPartition;
@@ -21,8 +20,8 @@ final class GroupView {
 
     private GroupView() {}
 
-    static void show(GroupDescription group, boolean withHistory, Terminal terminal, OutputFormat format) {
-        if (format.isJson()) {
+    static void show(GroupDescription group, boolean withHistory, Terminal terminal) {
+        if (terminal.isJson()) {
             terminal.json(group);
             return;
         }

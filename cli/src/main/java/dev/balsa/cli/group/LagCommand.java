@@ -4,7 +4,6 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.Json;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.IsolationLevel;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -30,9 +28,6 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example:", "  balsa group lag billing"})
 final class LagCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Parameters(paramLabel = "GROUP", description = "Name of the group.")
     private String group = "";
 
@@ -44,7 +39,7 @@ final class LagCommand extends AdminCommand {
         BalsaAdmin admin = admin();
         GroupLag lag = admin.groups().lag(group, topics);
         Map<TopicPartition, Long> stable = openTransactions(admin, lag);
-        if (format.isJson()) {
+        if (terminal.isJson()) {
             terminal.json(document(lag, stable));
         } else {
             show(lag);

@@ -1,26 +1,21 @@
 package dev.balsa.cli.group;
 
 import dev.balsa.cli.AdminCommand;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.client.admin.GroupListing;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
         name = "list",
         description = "Lists all consumer groups.",
         footer = {"", "Example:", "  balsa group list"})
 final class ListCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Override
     protected void run() throws IOException {
         List<GroupListing> groups = admin().groups().list();
-        if (format.isJson()) {
+        if (terminal.isJson()) {
             terminal.json(groups);
         } else {
             Table table = new Table("GROUP", "STATE", "MEMBERS", "COORDINATOR", "TYPE");

@@ -2,6 +2,7 @@ package dev.balsa.cli.group;
 
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Units;
 import dev.balsa.client.admin.OffsetTarget;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,11 +20,11 @@ final class OffsetTargetParser {
                 case "current" -> new OffsetTarget.Current();
                 default -> value(text);
             };
-        } catch (NumberFormatException | DateTimeParseException e) {
+        } catch (IllegalArgumentException | DateTimeParseException e) {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "'" + text + "' is not a valid reset target",
-                    "--to earliest, latest, current, an offset, +N, -N, 2026-01-31T10:00:00Z or PT1H");
+                    "--to earliest, latest, current, an offset, +N, -N, 2026-01-31T10:00:00Z or -1h");
         }
     }
 
@@ -33,6 +34,9 @@ final class OffsetTargetParser {
         }
         if (text.contains("T")) {
             return new OffsetTarget.At(Instant.parse(text));
+        }
+        if (Units.isTimeAgo(text)) {
+            return new OffsetTarget.Ago(Units.duration(text.substring(1)));
         }
         long number = Long.parseLong(text);
         return text.startsWith("+") || number < 0 ? new OffsetTarget.ShiftBy(number) : new OffsetTarget.Offset(number);

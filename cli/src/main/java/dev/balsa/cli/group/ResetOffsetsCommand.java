@@ -4,7 +4,6 @@ import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Json;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -14,7 +13,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -32,9 +30,6 @@ import picocli.CommandLine.Parameters;
             "  balsa group reset-offsets billing --topic logs:3 --to=-100 --yes"
         })
 final class ResetOffsetsCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Parameters(paramLabel = "GROUP", description = "Name of the group.")
     private String group = "";
 
@@ -49,7 +44,7 @@ final class ResetOffsetsCommand extends AdminCommand {
             required = true,
             paramLabel = "TARGET",
             description = "earliest, latest, current, an offset, +N or -N relative to the committed offset, a time "
-                    + "(2026-01-31T10:00:00Z), or a duration before now (PT1H).")
+                    + "(2026-01-31T10:00:00Z), or a duration before now (-1h or PT1H).")
     private String to = "";
 
     @Option(names = "--dry-run", description = "Show the new offsets without applying them.")
@@ -74,11 +69,11 @@ final class ResetOffsetsCommand extends AdminCommand {
         }
         BalsaAdmin admin = admin();
         if (!dryRun && !yes) {
-            show(admin.groups().resetOffsets(group, names, partitions, target, true));
+            show(admin.groups().resetOffsets(group, names, partitions, target, true), /* asJson= */ false);
             terminal.confirm("Apply these offsets to group " + group + "?", "--yes");
         }
-        show(admin.groups().resetOffsets(group, names, partitions, target, dryRun));
-        if (!format.isJson()) {
+        show(admin.groups().resetOffsets(group, names, partitions, target, dryRun), terminal.isJson());
+        if (!terminal.isJson()) {
             terminal.line(dryRun ? "nothing was changed" : "done");
         }
     }
@@ -94,8 +89,8 @@ final class ResetOffsetsCommand extends AdminCommand {
         }
     }
 
-    private void show(List<OffsetChange> changes) {
-        if (format.isJson()) {
+    private void show(List<OffsetChange> changes, boolean asJson) {
+        if (asJson) {
             terminal.json(changes.stream()
                     .map(change -> Json.object(Json.fields(change.partition()), change))
                     .toList());

@@ -17,6 +17,7 @@ final class BrokerLauncher {
     }
 
     void start(int brokerId) throws IOException {
+        cluster.requireFreePort(brokerId);
         if (cluster.replaceLostDisk(brokerId)) {
             terminal.progress("broker " + brokerId
                     + " has lost its data directory; it restarts with an empty one and replicates from its peers");

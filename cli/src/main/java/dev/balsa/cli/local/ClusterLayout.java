@@ -26,7 +26,7 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
     static final int DEFAULT_PORT = 9092;
     static final int MAX_BROKERS = 32;
 
-    private static final String FILE = "cluster.properties";
+    static final String FILE = "cluster.properties";
 
     static @Nullable ClusterLayout load(Path directory) throws IOException {
         Path file = directory.resolve(FILE);

@@ -3,6 +3,8 @@ package dev.balsa.cli.local;
 import dev.balsa.broker.server.DecommissionMarker;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Units;
+import dev.balsa.log.DataDirectory;
 import dev.balsa.log.Provisioning;
 import dev.balsa.log.io.NioFileIo;
 import java.io.IOException;
@@ -11,8 +13,11 @@ import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -67,7 +72,9 @@ final class LocalCluster {
                 .mapToObj(id -> id + "@" + new LocalPorts(firstPort).peerEndpoint(id))
                 .toList();
         ClusterLayout layout = new ClusterLayout(directory, count, firstPort, controllers, spec.secure());
-        requireFreePorts(layout.ports().all(count));
+        requireFreePorts(
+                layout.ports().all(count),
+                "--any-port, another first port such as --port 19092, or stop the process that uses it");
         Files.createDirectories(directory);
         if (layout.secure()) {
             layout.security().create(List.of("localhost", "127.0.0.1", "::1"), layout.bootstrap());
@@ -203,6 +210,53 @@ final class LocalCluster {
         DurableFile.write(new BrokerProcess(home).config(), String.join("\n", lines) + "\n");
     }
 
+    /** Deletes the files of a stopped cluster, and its directory unless that holds other files. */
+    void purge() throws IOException {
+        // Finds a broker that was started by hand, and so has no PID file.
+        for (int id : layout.brokerIds()) {
+            if (isLocked(data(layout, id))) {
+                throw new CommandFailure(
+                        ExitCode.CONFLICT, "a process still uses " + data(layout, id), "again after stopping it");
+            }
+        }
+        for (int id : layout.brokerIds()) {
+            Directories.delete(layout.brokerDirectory(id));
+        }
+        if (layout.secure()) {
+            Directories.delete(layout.security().directory());
+        }
+        // Last, so that an interrupted purge can be repeated.
+        Files.delete(layout.directory().resolve(ClusterLayout.FILE));
+        if (!Files.isSymbolicLink(layout.directory())) {
+            // Has no effect on a mount point or a directory with content.
+            var _ = layout.directory().toFile().delete();
+        }
+    }
+
+    private static boolean isLocked(Path data) throws IOException {
+        try (FileChannel lock = FileChannel.open(data.resolve(DataDirectory.LOCK), StandardOpenOption.WRITE)) {
+            return lock.tryLock() == null;
+        } catch (NoSuchFileException e) {
+            return false;
+        }
+    }
+
+    /** Returns whether a majority of the initial controllers is running. */
+    boolean hasQuorum() throws IOException {
+        int running = 0;
+        for (int id = 1; id <= layout.controllers().size(); id++) {
+            running += running(id).isPresent() ? 1 : 0;
+        }
+        return running > layout.controllers().size() / 2;
+    }
+
+    /**
+     * Fails if another cluster has taken the port of a stopped broker, since its readiness would be mistaken for ours.
+     */
+    void requireFreePort(int brokerId) throws IOException {
+        requireFreePorts(List.of(layout.port() + brokerId - 1), "stop the process that uses it");
+    }
+
     ClusterLayout layout() {
         return layout;
     }
@@ -254,10 +308,14 @@ final class LocalCluster {
 
     /** Returns the names of the requested options that no broker has, because all brokers existed already. */
     List<String> ignoredOptions(Map<String, String> requested) throws IOException {
-        Map<String, String> ignored = new TreeMap<>(requested);
+        Map<String, String> ignored = new TreeMap<>(Units.expand(requested));
         for (int id : members()) {
-            Properties options = options(id);
-            ignored.entrySet().removeIf(option -> option.getValue().equals(options.getProperty(option.getKey())));
+            Map<String, String> options = new TreeMap<>();
+            options(id)
+                    .forEach((name, value) ->
+                            options.put(name.toString(), value.toString().strip()));
+            options.keySet().retainAll(requested.keySet());
+            ignored.entrySet().removeAll(Units.expand(options).entrySet());
         }
         return List.copyOf(ignored.keySet());
     }
@@ -282,16 +340,13 @@ final class LocalCluster {
         return new BrokerProcess(layout.brokerDirectory(brokerId));
     }
 
-    private static void requireFreePorts(List<Integer> ports) throws IOException {
+    private static void requireFreePorts(List<Integer> ports, String advice) throws IOException {
         for (int port : ports) {
             try (ServerSocket probe = new ServerSocket()) {
                 probe.setReuseAddress(true);
                 probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             } catch (BindException e) {
-                throw new CommandFailure(
-                        ExitCode.CONFLICT,
-                        "port " + port + " on 127.0.0.1 is in use",
-                        "choose another first port, for example --port 19092, or stop the process that uses it");
+                throw new CommandFailure(ExitCode.CONFLICT, "port " + port + " on 127.0.0.1 is in use", advice);
             }
         }
     }

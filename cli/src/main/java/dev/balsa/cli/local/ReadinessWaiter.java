@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Waits until every broker of a local cluster is ready, and reports why one failed to start. */
+/** Waits until the given brokers of a local cluster are ready, and reports why one failed to start. */
 final class ReadinessWaiter {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final int CONNECT_MS = 1_000;
@@ -29,8 +29,10 @@ final class ReadinessWaiter {
     private final LocalCluster cluster;
     private final Terminal terminal;
     private final BrokerLauncher launcher;
+    private final List<Integer> brokers;
 
-    ReadinessWaiter(LocalCluster cluster, Terminal terminal, BrokerLauncher launcher) {
+    ReadinessWaiter(List<Integer> brokers, LocalCluster cluster, Terminal terminal, BrokerLauncher launcher) {
+        this.brokers = brokers;
         this.cluster = cluster;
         this.terminal = terminal;
         this.launcher = launcher;
@@ -38,7 +40,7 @@ final class ReadinessWaiter {
 
     void await(Duration timeout) throws IOException {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
-        for (int id : cluster.members()) {
+        for (int id : brokers) {
             await(id, deadlineNanos);
             terminal.progress("broker " + id
                     + (isMember(id) ? " is ready on " + cluster.layout().ports().endpoint(id) : " was decommissioned"));
@@ -69,7 +71,7 @@ final class ReadinessWaiter {
 
     /** Watches all brokers while waiting for one, since that one cannot become ready without a quorum. */
     private void checkProgress(int brokerId, long deadlineNanos) throws IOException {
-        for (int id : cluster.layout().brokerIds()) {
+        for (int id : brokers) {
             if (cluster.running(id).isPresent() || !isMember(id)) {
                 continue;
             }

@@ -4,6 +4,7 @@ import dev.balsa.broker.config.PortBlock;
 import dev.balsa.broker.replication.store.RocksLibrary;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,7 +55,9 @@ public final class SpeedUpCommand implements Callable<Integer> {
         } finally {
             Directories.delete(directory);
         }
-        terminal.line("brokers and commands now use the startup cache in " + cacheDirectory);
+        terminal.result(
+                Json.of("cache_directory", cacheDirectory),
+                "brokers and commands now use the startup cache in " + cacheDirectory);
         return ExitCode.OK;
     }
 

@@ -1,12 +1,16 @@
 package dev.balsa.cli.local;
 
+import dev.balsa.broker.config.PortBlock;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Profile;
+import dev.balsa.cli.Profiles;
 import dev.balsa.cli.Terminal;
+import dev.balsa.cli.Units;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +35,7 @@ import picocli.CommandLine.Option;
             "  balsa up --brokers 4 --port 19092 --dir /tmp/four"
         })
 public final class UpCommand implements Callable<Integer> {
-    private static final Duration TIMEOUT = Duration.ofMinutes(3);
+    static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     @Mixin
     private Terminal terminal = new Terminal();
@@ -56,6 +60,11 @@ public final class UpCommand implements Callable<Integer> {
     private int port;
 
     @Option(
+            names = "--any-port",
+            description = "Create the cluster on free ports. An existing cluster keeps its ports.")
+    private boolean anyPort;
+
+    @Option(
             names = "--config",
             paramLabel = "KEY=VALUE",
             description = "Option for newly created brokers, see: balsa server check-config --help.")
@@ -68,6 +77,11 @@ public final class UpCommand implements Callable<Integer> {
                             + " in its directory, and further commands run as the administrator.")
     private boolean secure;
 
+    private record Member(int id, String endpoint, @Nullable Long pid, boolean started) {}
+
+    private record Addresses(
+            String bootstrap, String kafka, List<String> http, Path directory, boolean secure, List<Member> brokers) {}
+
     @Override
     public Integer call() throws IOException {
         if (brokers < 0 || brokers > ClusterLayout.MAX_BROKERS) {
@@ -77,12 +91,27 @@ public final class UpCommand implements Callable<Integer> {
         if (port < 0 || port > 65_000) {
             throw new CommandFailure(ExitCode.USAGE, "--port must be 1 to 65000", "balsa up --port 9092");
         }
+        if (anyPort && port != 0) {
+            throw new CommandFailure(ExitCode.USAGE, "--port and --any-port conflict", "only one of them");
+        }
         Path chosen = directory != null
                 ? directory.toAbsolutePath().normalize()
                 : Profile.stateDirectory(System.getenv()).resolve("cluster");
-        LocalCluster cluster = LocalCluster.openOrCreate(chosen, new LocalCluster.Spec(brokers, port, configs, secure));
+        if (!anyPort || LocalCluster.open(chosen).isPresent()) {
+            return start(chosen, port);
+        }
+        // Clusters prefer different blocks, so that a stopped one usually finds its ports free again.
+        try (PortBlock ports = PortBlock.reserve(chosen.hashCode())) {
+            return start(chosen, ports.first());
+        }
+    }
+
+    private int start(Path chosen, int firstPort) throws IOException {
+        Map<String, String> options = Units.expand(configs);
+        LocalCluster cluster =
+                LocalCluster.openOrCreate(chosen, new LocalCluster.Spec(brokers, firstPort, options, secure));
         ClusterLayout layout = cluster.layout();
-        for (String option : cluster.ignoredOptions(configs)) {
+        for (String option : cluster.ignoredOptions(options)) {
             terminal.progress("warning: --config " + option + " is ignored, because the brokers exist already; run"
                     + " balsa down, set it in " + chosen + "/broker-*/broker.properties, and run balsa up");
         }
@@ -94,18 +123,38 @@ public final class UpCommand implements Callable<Integer> {
         }
         Profile profile = Profile.load(System.getenv());
         profile.save(layout.bootstrap(), chosen, layout.clientOptions());
-        new ReadinessWaiter(cluster, terminal, launcher).await(TIMEOUT);
-        report(layout, cluster.members(), launcher, cluster.httpUrls(), cluster.kafkaEndpoints());
+        selectLocalProfile();
+        new ReadinessWaiter(cluster.members(), cluster, terminal, launcher).await(TIMEOUT);
+        report(cluster, launcher);
         return ExitCode.OK;
     }
 
-    private void report(
-            ClusterLayout layout,
-            List<Integer> members,
-            BrokerLauncher launcher,
-            List<String> httpUrls,
-            List<String> kafka) {
-        String bootstrap = members.stream().map(layout.ports()::endpoint).collect(Collectors.joining(","));
+    /** The commands that follow must not reach a remote cluster that was selected earlier. */
+    private void selectLocalProfile() throws IOException {
+        Profiles profiles = new Profiles(System.getenv());
+        String before = profiles.currentName();
+        if (!before.equals(Profiles.LOCAL)) {
+            profiles.use(Profiles.LOCAL);
+            terminal.progress(profiles.overrideOf(Profiles.LOCAL)
+                    .orElse("commands now use this cluster instead of profile " + before));
+        }
+    }
+
+    private void report(LocalCluster cluster, BrokerLauncher launcher) throws IOException {
+        ClusterLayout layout = cluster.layout();
+        List<String> httpUrls = cluster.httpUrls();
+        List<String> kafka = cluster.kafkaEndpoints();
+        List<Member> members = new ArrayList<>();
+        for (int id : cluster.members()) {
+            Long pid = cluster.running(id).map(ProcessHandle::pid).orElse(null);
+            members.add(new Member(id, layout.ports().endpoint(id), pid, launcher.hasStarted(id)));
+        }
+        String bootstrap = members.stream().map(Member::endpoint).collect(Collectors.joining(","));
+        if (terminal.isJson()) {
+            terminal.json(new Addresses(
+                    bootstrap, String.join(",", kafka), httpUrls, layout.directory(), layout.secure(), members));
+            return;
+        }
         terminal.line(
                 launcher.isEmpty()
                         ? members.size() + " brokers are already running: " + bootstrap

@@ -1,10 +1,14 @@
 package dev.balsa.cli.log;
 
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.producerstate.MarkerPayload;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
+import dev.balsa.cli.records.RecordJson;
+import dev.balsa.client.Header;
 import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.InvalidBatchException;
@@ -43,6 +47,8 @@ import picocli.CommandLine.Option;
         },
         footer = {"", "Example:", "  balsa log dump /var/lib/balsa --partition logs-0 --entries"})
 final class DumpCommand implements Callable<Integer> {
+    private static final int MAX_BUFFERED_CHARS = 64 << 10;
+
     @Mixin
     private Terminal terminal = new Terminal();
 
@@ -75,7 +81,8 @@ final class DumpCommand implements Callable<Integer> {
     private void show(StoreInspection store) throws IOException {
         if (records) {
             for (Replica replica : directory.replicas(store)) {
-                if (!directory.isUnfiltered() || !replica.name().startsWith("__")) {
+                if (!directory.isUnfiltered()
+                        || !TopicName.isInternal(replica.name().replaceFirst("-[0-9]+$", ""))) {
                     records(store, replica);
                 }
             }
@@ -90,35 +97,62 @@ final class DumpCommand implements Callable<Integer> {
         }
     }
 
+    private void print(String type, Object fields, String text) {
+        if (terminal.isJson()) {
+            terminal.json(Json.object(Json.of("type", type), fields));
+        } else {
+            terminal.line(text);
+        }
+    }
+
+    private void corrupt(Exception problem) {
+        print("corruption", Json.of("message", problem.getMessage()), "    corrupt: " + problem.getMessage());
+    }
+
     private void identity(StoreInspection store) {
         var identity = store.identity();
-        terminal.line("broker " + identity.brokerId() + " of cluster " + identity.clusterId() + ", incarnation "
-                + identity.incarnation()
-                + (identity.directories().size() == 1
-                        ? ""
-                        : ", directory " + identity.directory() + " of "
-                                + identity.directories().size()));
+        print(
+                "identity",
+                identity,
+                "broker " + identity.brokerId() + " of cluster " + identity.clusterId() + ", incarnation "
+                        + identity.incarnation()
+                        + (identity.directories().size() == 1
+                                ? ""
+                                : ", directory " + identity.directory() + " of "
+                                        + identity.directories().size()));
     }
 
     private void journal(JournalInspection journal) throws IOException {
         for (JournalInspection.FileContent file : journal.files()) {
-            terminal.line(file.name() + ": " + file.blocks() + " blocks, " + file.frames() + " frames, "
-                    + file.intact() + " blocks intact, " + file.stale() + " stale, " + file.corrupt()
-                    + " corrupt");
+            print(
+                    "journal_file",
+                    file,
+                    file.name() + ": " + file.blocks() + " blocks, " + file.frames() + " frames, "
+                            + file.intact() + " blocks intact, " + file.stale() + " stale, " + file.corrupt()
+                            + " corrupt");
         }
         journal.frames((frame, records) -> {
-            terminal.line("frame " + frame.lsn() + " in " + frame.file() + " block " + frame.firstBlock() + ", "
-                    + frame.blocks() + " blocks, durable LSN " + frame.durableLsn()
-                    + (frame.isProven() ? "" : ", not proven durable"));
-            records.forEach(record -> terminal.line("  " + JournalRecordFormat.of(record)));
+            print(
+                    "frame",
+                    frame,
+                    "frame " + frame.lsn() + " in " + frame.file() + " block " + frame.firstBlock() + ", "
+                            + frame.blocks() + " blocks, durable LSN " + frame.durableLsn()
+                            + (frame.isProven() ? "" : ", not proven durable"));
+            records.forEach(record -> print(
+                    "journal_record",
+                    Json.of("description", JournalRecordFormat.of(record)),
+                    "  " + JournalRecordFormat.of(record)));
         });
     }
 
     private void partition(StoreInspection store, Replica replica) throws IOException {
-        terminal.line(replica.name() + " (" + replica.group() + "): checkpoint at index "
-                + replica.position().lastIndex() + ", offset "
-                + replica.position().nextOffset()
-                + ", journal replay from frame " + replica.sinceLsn());
+        print(
+                "partition",
+                Json.of("name", replica.name(), "checkpoint", replica.position(), "since_lsn", replica.sinceLsn()),
+                replica.name() + " (" + replica.group() + "): checkpoint at index "
+                        + replica.position().lastIndex() + ", offset "
+                        + replica.position().nextOffset()
+                        + ", journal replay from frame " + replica.sinceLsn());
         compacted(store.compacted(replica));
         try (SegmentInspection segments = store.segments(replica)) {
             for (SegmentInspection.Segment segment : segments.segments()) {
@@ -129,19 +163,27 @@ final class DumpCommand implements Callable<Integer> {
 
     private void compacted(PrefixInspection compacted) throws IOException {
         CompactedPrefix prefix = compacted.prefix();
-        compacted.manifestProblem().ifPresent(problem -> terminal.line("  " + problem));
+        compacted
+                .manifestProblem()
+                .ifPresent(problem -> print("corruption", Json.of("message", problem), "  " + problem));
         if (prefix.endOffset() > 0) {
-            terminal.line("  compacted from offset " + prefix.startOffset() + " to " + prefix.endOffset()
-                    + ", clean to " + prefix.cleanOffset() + ", tombstones removed before " + prefix.tombstoneOffset());
+            print(
+                    "compacted_prefix",
+                    prefix,
+                    "  compacted from offset " + prefix.startOffset() + " to " + prefix.endOffset() + ", clean to "
+                            + prefix.cleanOffset() + ", tombstones removed before " + prefix.tombstoneOffset());
         }
         for (CompactedFile file : prefix.files()) {
-            terminal.line("  " + file.name() + ": " + file.sizeBytes() + " bytes, offsets " + file.baseOffset() + " to "
-                    + (file.nextOffset() - 1));
+            print(
+                    "compacted_file",
+                    Json.object(Json.of("name", file.name()), file),
+                    "  " + file.name() + ": " + file.sizeBytes() + " bytes, offsets " + file.baseOffset() + " to "
+                            + (file.nextOffset() - 1));
             if (entries && !terminal.hasOutputFailed()) {
                 try {
                     compacted.batches(file, this::compactedBatch);
                 } catch (CorruptEntryException | NoSuchFileException e) {
-                    terminal.line("    corrupt: " + e.getMessage());
+                    corrupt(e);
                 }
             }
         }
@@ -150,10 +192,14 @@ final class DumpCommand implements Callable<Integer> {
     private void compactedBatch(StoredEntry batch) throws IOException {
         EntryHeader header = batch.header();
         try {
-            terminal.line("    offsets " + header.baseOffset() + " to " + (header.nextOffset() - 1) + " term "
-                    + header.term()
-                    + " records " + RecordBatch.of(batch.payload()).recordCount() + " bytes " + header.lengthBytes()
-                    + " appended " + header.appendTimeMs());
+            print(
+                    "compacted_batch",
+                    header,
+                    "    offsets " + header.baseOffset() + " to " + (header.nextOffset() - 1) + " term "
+                            + header.term()
+                            + " records " + RecordBatch.of(batch.payload()).recordCount() + " bytes "
+                            + header.lengthBytes()
+                            + " appended " + header.appendTimeMs());
         } catch (InvalidBatchException e) {
             throw new CorruptEntryException("the batch at offset " + header.baseOffset() + ": " + e.getMessage());
         }
@@ -161,24 +207,39 @@ final class DumpCommand implements Callable<Integer> {
 
     private void segment(SegmentInspection segments, SegmentInspection.Segment segment) throws IOException {
         var prefix = segment.prefix();
-        terminal.line("  " + segment.file().getFileName() + ": " + segment.countedBytes() + " of "
-                + segment.sizeBytes() + " bytes checkpointed, "
-                + (prefix == null ? "corrupt header" : "starts after " + prefix.previous()));
+        print(
+                "segment",
+                Json.of(
+                        "file",
+                        segment.file(),
+                        "size_bytes",
+                        segment.sizeBytes(),
+                        "checkpointed_bytes",
+                        segment.countedBytes(),
+                        "corrupt_header",
+                        prefix == null),
+                "  " + segment.file().getFileName() + ": " + segment.countedBytes() + " of "
+                        + segment.sizeBytes() + " bytes checkpointed, "
+                        + (prefix == null ? "corrupt header" : "starts after " + prefix.previous()));
         if (!entries || segment.countedBytes() == 0 || terminal.hasOutputFailed()) {
             return;
         }
         try {
             segments.entries(segment, (entry, position) -> entry(entry, position));
         } catch (CorruptEntryException e) {
-            terminal.line("    corrupt: " + e.getMessage());
+            corrupt(e);
         }
     }
 
     private void entry(Entry stored, long position) {
         EntryHeader entry = EntryFrame.header(stored);
-        terminal.line("    byte " + position + ": index " + entry.index() + " term " + entry.term() + " "
-                + entry.kind() + " offset " + entry.baseOffset() + " records " + entry.recordCount() + " bytes "
-                + entry.lengthBytes() + " appended " + entry.appendTimeMs() + marker(MarkerPayload.decode(stored)));
+        print(
+                "entry",
+                Json.object(entry, Json.of("position", position, "marker", MarkerPayload.decode(stored))),
+                "    byte " + position + ": index " + entry.index() + " term " + entry.term() + " "
+                        + entry.kind() + " offset " + entry.baseOffset() + " records " + entry.recordCount() + " bytes "
+                        + entry.lengthBytes() + " appended " + entry.appendTimeMs()
+                        + marker(MarkerPayload.decode(stored)));
     }
 
     private static String marker(@Nullable TransactionMarker marker) {
@@ -210,8 +271,14 @@ final class DumpCommand implements Callable<Integer> {
                     RecordBatch.of(entry.payload()).records(new Decompressor(), RecordBatch.MAX_PAYLOAD_BYTES);
             while (reader.hasNext()) {
                 BatchRecord record = reader.next();
-                terminal.line(replica.name() + "\t" + record.offset() + "\t" + escape(record.key()) + "\t"
-                        + escape(record.value()));
+                if (terminal.isJson()) {
+                    printJson(replica, record);
+                    continue;
+                }
+                terminal.out().print(replica.name() + "\t" + record.offset());
+                printField(record.key());
+                printField(record.value());
+                terminal.line("");
             }
         } catch (InvalidBatchException e) {
             throw new IOException(
@@ -221,13 +288,43 @@ final class DumpCommand implements Callable<Integer> {
         }
     }
 
-    /** Lossless, so that binary records can be produced again. Null is {@code \N}. */
-    private static String escape(@Nullable ByteBuffer bytes) {
-        if (bytes == null) {
-            return "\\N";
+    private void printJson(Replica replica, BatchRecord record) throws IOException {
+        int hyphen = replica.name().lastIndexOf('-');
+        List<Header> headers = record.headers().stream()
+                .map(header -> new Header(header.key(), bytes(header.value())))
+                .toList();
+        new RecordJson(
+                        replica.name().substring(0, hyphen),
+                        Integer.parseInt(replica.name().substring(hyphen + 1)),
+                        record.offset(),
+                        record.timestampMs(),
+                        bytes(record.key()),
+                        bytes(record.value()),
+                        headers)
+                .write(terminal.out());
+    }
+
+    private static byte @Nullable [] bytes(@Nullable ByteBuffer buffer) {
+        if (buffer == null) {
+            return null;
         }
-        StringBuilder text = new StringBuilder();
+        byte[] bytes = new byte[buffer.remaining()];
+        buffer.get(buffer.position(), bytes);
+        return bytes;
+    }
+
+    /** Lossless, so that binary records can be produced again. Null is {@code \N}. */
+    private void printField(@Nullable ByteBuffer bytes) {
+        if (bytes == null) {
+            terminal.out().print("\t\\N");
+            return;
+        }
+        StringBuilder text = new StringBuilder("\t");
         for (int i = bytes.position(); i < bytes.limit(); i++) {
+            if (text.length() >= MAX_BUFFERED_CHARS) {
+                terminal.out().print(text);
+                text.setLength(0);
+            }
             byte next = bytes.get(i);
             if (next >= ' ' && next <= '~' && next != '\\') {
                 text.append((char) next);
@@ -235,6 +332,6 @@ final class DumpCommand implements Callable<Integer> {
                 text.append("\\x").append(HexFormat.of().toHexDigits(next));
             }
         }
-        return text.toString();
+        terminal.out().print(text);
     }
 }

@@ -1,6 +1,7 @@
 package dev.balsa.cli.log;
 
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.log.segment.SegmentInspection;
@@ -40,6 +41,18 @@ final class IndexCommand implements Callable<Integer> {
 
     private void show(Replica replica, SegmentInspection segments) throws IOException {
         for (SegmentInspection.Segment segment : segments.segments()) {
+            if (terminal.isJson()) {
+                terminal.json(Json.of(
+                        "partition",
+                        replica.name(),
+                        "file",
+                        segment.file(),
+                        "row_count",
+                        segment.indexRows(),
+                        "rows",
+                        rows && segment.indexRows() > 0 ? segments.indexRows(segment) : null));
+                continue;
+            }
             terminal.line(replica.name() + "/" + segment.file().getFileName() + ": "
                     + (segment.indexRows() < 0 ? "no index on disk" : segment.indexRows() + " rows"));
             if (rows && segment.indexRows() > 0) {

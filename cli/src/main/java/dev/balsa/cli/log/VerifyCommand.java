@@ -1,6 +1,7 @@
 package dev.balsa.cli.log;
 
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
 import dev.balsa.log.journal.JournalInspection;
 import dev.balsa.log.segment.SegmentInspection;
@@ -34,7 +35,9 @@ final class VerifyCommand implements Callable<Integer> {
         List<String> faults = new ArrayList<>();
         directory.forEach(store -> verify(store, faults));
         faults.forEach(terminal::line);
-        terminal.line(faults.isEmpty() ? "no corruption found" : faults.size() + " corruptions found");
+        terminal.result(
+                Json.of("intact", faults.isEmpty(), "corruptions", faults),
+                faults.isEmpty() ? "no corruption found" : faults.size() + " corruptions found");
         return faults.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
     }
 

@@ -1,5 +1,6 @@
 package dev.balsa.cli.membership;
 
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.MembershipDescription;
@@ -21,17 +22,22 @@ final class ControllerChange {
         };
         if (waiting.until(isComplete, () -> "waiting for the new controllers to catch up", terminal)) {
             List<Integer> controllers = admin.membership().describe(false).controllers();
-            terminal.line("the controllers are brokers " + controllers);
+
             if (controllers.size() % 2 == 0) {
                 terminal.progress("warning: " + controllers.size() + " controllers tolerate no more failures than "
                         + (controllers.size() - 1) + "; add or remove one");
             }
-            terminal.line("set this on every node, for its next start with an empty data directory:");
-            terminal.line("controller.quorum.voters="
-                    + admin.describeCluster().brokers().stream()
-                            .filter(broker -> controllers.contains(broker.id()))
-                            .map(broker -> broker.id() + "@" + broker.peerEndpoint())
-                            .collect(Collectors.joining(",")));
+            String voters = admin.describeCluster().brokers().stream()
+                    .filter(broker -> controllers.contains(broker.id()))
+                    .map(broker -> broker.id() + "@" + broker.peerEndpoint())
+                    .collect(Collectors.joining(","));
+            terminal.result(
+                    Json.of("complete", true, "controllers", controllers, "quorum_voters", voters),
+                    "the controllers are brokers " + controllers,
+                    "set this on every node, for its next start with an empty data directory:",
+                    "controller.quorum.voters=" + voters);
+        } else {
+            terminal.result(Json.of("complete", false));
         }
     }
 }

@@ -3,7 +3,6 @@ package dev.balsa.cli.membership;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
 import java.io.IOException;
@@ -27,9 +26,6 @@ import picocli.CommandLine.Parameters;
         })
 final class DecommissionCommand extends AdminCommand {
     @Mixin
-    private OutputFormat format = new OutputFormat();
-
-    @Mixin
     private Moves moves = new Moves();
 
     @Parameters(paramLabel = "BROKER", description = "Broker id.")
@@ -41,12 +37,11 @@ final class DecommissionCommand extends AdminCommand {
         if (moves.run(
                 admin,
                 terminal,
-                format,
                 options -> admin.membership().decommission(broker, options),
                 status -> !status.decommissioning().contains(broker))) {
             awaitRemoval(admin);
-            if (format.isJson()) {
-                MembershipView.showStatus(admin.membership().describe(false), terminal, format);
+            if (terminal.isJson()) {
+                MembershipView.showStatus(admin.membership().describe(false), terminal);
             } else {
                 terminal.line("broker " + broker + " is decommissioned");
             }

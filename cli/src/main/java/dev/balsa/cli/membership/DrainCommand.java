@@ -1,6 +1,7 @@
 package dev.balsa.cli.membership;
 
 import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
 import dev.balsa.client.admin.ClusterDescription;
@@ -42,7 +43,10 @@ final class DrainCommand extends AdminCommand {
         long startNanos = System.nanoTime();
         BooleanSupplier isDrained =
                 () -> leaderships(admin) == 0 || (force && System.nanoTime() - startNanos > FORCED_WAIT_NANOS);
-        if (waiting.until(isDrained, () -> describe(admin), terminal)) {
+        boolean isComplete = waiting.until(isDrained, () -> describe(admin), terminal);
+        if (terminal.isJson()) {
+            terminal.json(Json.of("broker", broker, "drained", true, "leaders", leaderships(admin)));
+        } else if (isComplete) {
             terminal.line(describe(admin) + "; it is drained until balsa broker undrain " + broker);
         }
     }

@@ -1,6 +1,5 @@
 package dev.balsa.cli.membership;
 
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.admin.MembershipDescription;
@@ -12,8 +11,8 @@ import java.util.stream.Collectors;
 final class MembershipView {
     private MembershipView() {}
 
-    static void showStatus(MembershipDescription status, Terminal terminal, OutputFormat format) {
-        if (format.isJson()) {
+    static void showStatus(MembershipDescription status, Terminal terminal) {
+        if (terminal.isJson()) {
             terminal.json(status);
             return;
         }
@@ -33,8 +32,8 @@ final class MembershipView {
         terminal.line(progress(status));
     }
 
-    static void showPlan(MembershipDescription plan, Terminal terminal, OutputFormat format) {
-        if (format.isJson()) {
+    static void showPlan(MembershipDescription plan, Terminal terminal) {
+        if (terminal.isJson()) {
             terminal.json(plan);
             return;
         }

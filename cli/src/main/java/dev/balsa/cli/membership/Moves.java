@@ -2,12 +2,11 @@ package dev.balsa.cli.membership;
 
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Terminal;
+import dev.balsa.cli.Units;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.MembershipDescription;
 import dev.balsa.client.admin.MoveOptions;
-import dev.balsa.common.config.ConfigType;
 import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -44,7 +43,6 @@ public final class Moves {
     public boolean run(
             BalsaAdmin admin,
             Terminal terminal,
-            OutputFormat format,
             Function<MoveOptions, MembershipDescription> start,
             Predicate<MembershipDescription> hasEnded) {
         MoveOptions options = new MoveOptions(throttle(), dryRun);
@@ -52,7 +50,7 @@ public final class Moves {
         admin.describeCluster();
         MembershipDescription accepted = start.apply(options);
         if (dryRun) {
-            MembershipView.showPlan(accepted, terminal, format);
+            MembershipView.showPlan(accepted, terminal);
             return false;
         }
         terminal.progress(MembershipView.progress(accepted));
@@ -60,15 +58,15 @@ public final class Moves {
                 () -> hasEnded.test(admin.membership().describe(false)),
                 () -> MembershipView.progress(admin.membership().describe(true)),
                 terminal);
-        if (!isEnded && format.isJson()) {
-            MembershipView.showStatus(accepted, terminal, format);
+        if (!isEnded && terminal.isJson()) {
+            MembershipView.showStatus(accepted, terminal);
         }
         return isEnded;
     }
 
     private OptionalLong throttle() {
         try {
-            return throttle == null ? OptionalLong.empty() : OptionalLong.of(ConfigType.parseBytes(throttle));
+            return throttle == null ? OptionalLong.empty() : OptionalLong.of(Units.bytes(throttle));
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(
                     ExitCode.USAGE,

@@ -3,7 +3,6 @@ package dev.balsa.cli.membership;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.MembershipDescription;
@@ -26,9 +25,6 @@ import picocli.CommandLine.Option;
             "  balsa cluster rebalance --status"
         })
 public final class RebalanceCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Mixin
     private Moves moves = new Moves();
 
@@ -53,25 +49,25 @@ public final class RebalanceCommand extends AdminCommand {
                     "balsa cluster rebalance --help");
         }
         if (status) {
-            MembershipView.showStatus(admin.membership().describe(true), terminal, format);
+            MembershipView.showStatus(admin.membership().describe(true), terminal);
         } else if (cancel) {
             showCancelled(admin.membership().cancelMoves());
-        } else if (moves.run(admin, terminal, format, admin.membership()::rebalance, now -> !now.rebalancing())) {
+        } else if (moves.run(admin, terminal, admin.membership()::rebalance, now -> !now.rebalancing())) {
             showResult(admin);
         }
     }
 
     private void showCancelled(MembershipDescription remaining) {
-        if (format.isJson()) {
-            MembershipView.showStatus(remaining, terminal, format);
+        if (terminal.isJson()) {
+            MembershipView.showStatus(remaining, terminal);
         } else {
             terminal.line("cancelled; the partitions that were moving return to their previous brokers");
         }
     }
 
     private void showResult(BalsaAdmin admin) {
-        if (format.isJson()) {
-            MembershipView.showStatus(admin.membership().describe(false), terminal, format);
+        if (terminal.isJson()) {
+            MembershipView.showStatus(admin.membership().describe(false), terminal);
             return;
         }
         Table table = new Table("BROKER", "RACK", "REPLICAS");

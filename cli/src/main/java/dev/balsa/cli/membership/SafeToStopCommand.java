@@ -3,7 +3,7 @@ package dev.balsa.cli.membership;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.OutputFormat;
+import dev.balsa.cli.Units;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
@@ -13,7 +13,6 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -25,9 +24,6 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Examples:", "  balsa broker safe-to-stop 2", "  balsa broker safe-to-stop 2 5 --wait 300"})
 final class SafeToStopCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Parameters(
             paramLabel = "BROKER",
             arity = "1..*",
@@ -35,14 +31,18 @@ final class SafeToStopCommand extends AdminCommand {
             description = "Ids of the brokers that would be down together.")
     private List<Integer> brokers = List.of();
 
-    @Option(names = "--wait", paramLabel = "SECONDS", description = "Keep checking for this long before giving up.")
+    @Option(
+            names = "--wait",
+            paramLabel = "DURATION",
+            converter = Units.WholeSeconds.class,
+            description = "Keep checking for this long before giving up.")
     private int waitSeconds;
 
     @Override
     protected void run() throws IOException {
         List<String> atRisk = check(admin()).stream().map(String::valueOf).toList();
         String subject = brokers.size() == 1 ? "broker " + brokers.getFirst() : "brokers " + brokers;
-        if (format.isJson()) {
+        if (terminal.isJson()) {
             terminal.json(new TreeMap<>(Map.of("safe", atRisk.isEmpty(), "at_risk", atRisk)));
         } else if (atRisk.isEmpty()) {
             terminal.line("safe to stop " + subject);

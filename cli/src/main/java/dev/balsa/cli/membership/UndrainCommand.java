@@ -1,6 +1,7 @@
 package dev.balsa.cli.membership;
 
 import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -16,6 +17,7 @@ final class UndrainCommand extends AdminCommand {
     @Override
     protected void run() throws IOException {
         admin().membership().undrain(broker);
-        terminal.line("broker " + broker + " is active and may lead again");
+        terminal.result(
+                Json.of("broker", broker, "drained", false), "broker " + broker + " is active and may lead again");
     }
 }

@@ -3,6 +3,7 @@ package dev.balsa.cli.membership;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
+import dev.balsa.cli.Units;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -25,7 +26,8 @@ final class Waiting {
 
     @Option(
             names = "--timeout",
-            paramLabel = "SECONDS",
+            paramLabel = "DURATION",
+            converter = Units.WholeSeconds.class,
             description = "Maximum time to wait; the change continues after a timeout (default: no limit).")
     private int timeoutSeconds;
 

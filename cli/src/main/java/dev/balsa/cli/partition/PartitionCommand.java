@@ -5,5 +5,5 @@ import picocli.CommandLine.Command;
 @Command(
         name = "partition",
         description = "Reassigns partitions and transfers their leadership.",
-        subcommands = {TransferLeaderCommand.class, ReassignCommand.class})
+        subcommands = {TransferLeaderCommand.class, ReassignCommand.class, CancelReassignmentCommand.class})
 public final class PartitionCommand {}

@@ -3,6 +3,8 @@ package dev.balsa.cli.partition;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Json;
+import dev.balsa.cli.Units;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.PartitionDescription;
@@ -43,7 +45,8 @@ final class ReassignCommand extends AdminCommand {
 
     @Option(
             names = "--timeout",
-            paramLabel = "SECONDS",
+            paramLabel = "DURATION",
+            converter = Units.WholeSeconds.class,
             defaultValue = "600",
             description =
                     "Maximum time to wait; the reassignment continues after a timeout (default: ${DEFAULT-VALUE}).")
@@ -55,12 +58,22 @@ final class ReassignCommand extends AdminCommand {
         TopicPartition name = partition.get();
         PartitionDescription accepted = admin.reassignPartition(name, replicas);
         if (noWait || accepted.targetReplicas().isEmpty()) {
-            terminal.line(name + " is on brokers " + accepted.replicas()
-                    + (accepted.targetReplicas().isEmpty() ? "" : " and is being reassigned to " + replicas));
+            terminal.result(
+                    Json.of(
+                            "partition",
+                            name,
+                            "replicas",
+                            accepted.replicas(),
+                            "target_replicas",
+                            accepted.targetReplicas()),
+                    name + " is on brokers " + accepted.replicas()
+                            + (accepted.targetReplicas().isEmpty() ? "" : " and is being reassigned to " + replicas));
             return;
         }
         await(admin, name);
-        terminal.line(name + " is on brokers " + replicas);
+        terminal.result(
+                Json.of("partition", name, "replicas", replicas, "target_replicas", List.of()),
+                name + " is on brokers " + replicas);
     }
 
     private void await(BalsaAdmin admin, TopicPartition name) {

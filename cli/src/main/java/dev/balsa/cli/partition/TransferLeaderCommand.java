@@ -1,6 +1,7 @@
 package dev.balsa.cli.partition;
 
 import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
 import java.io.IOException;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,8 @@ final class TransferLeaderCommand extends AdminCommand {
     @Override
     protected void run() throws IOException {
         int term = admin().transferLeadership(partition.get(), to == null ? OptionalInt.empty() : OptionalInt.of(to));
-        terminal.line("leadership of " + partition.get() + " was transferred; term " + term + " has begun");
+        terminal.result(
+                Json.of("partition", partition.get(), "term", term),
+                "leadership of " + partition.get() + " was transferred; term " + term + " has begun");
     }
 }

@@ -2,6 +2,7 @@ package dev.balsa.cli.perf;
 
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Units;
 import dev.balsa.client.net.Timeouts;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -14,6 +15,7 @@ final class LoadOptions {
     @Option(
             names = "--record-size",
             paramLabel = "BYTES",
+            converter = Units.Size.class,
             defaultValue = "1024",
             description = "Size of each value (default: ${DEFAULT-VALUE}).")
     private int recordBytes = 1024;
@@ -33,14 +35,16 @@ final class LoadOptions {
 
     @Option(
             names = "--seconds",
-            paramLabel = "S",
+            paramLabel = "DURATION",
+            converter = Units.Seconds.class,
             defaultValue = "10",
             description = "Measurement duration in seconds (default: ${DEFAULT-VALUE}).")
     private double seconds = 10;
 
     @Option(
             names = "--warm-up",
-            paramLabel = "S",
+            paramLabel = "DURATION",
+            converter = Units.Seconds.class,
             defaultValue = "5",
             description = "Warm-up duration in seconds (default: ${DEFAULT-VALUE}).")
     private double warmUpSeconds = 5;

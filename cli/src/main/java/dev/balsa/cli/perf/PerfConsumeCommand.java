@@ -50,7 +50,7 @@ final class PerfConsumeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<String, String> options = new LinkedHashMap<>(connection.options());
+        Map<String, String> options = new LinkedHashMap<>(connection.connect(terminal));
         List<TopicPartition> partitions = partitions(options);
         Meter meter = new Meter(output.isQuiet() ? line -> {} : terminal::progress);
         try (BalsaSource source = new BalsaSource(options, partitions, false)) {

@@ -35,7 +35,7 @@ final class PerfEndToEndCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Map<String, String> options = connection.options();
+        Map<String, String> options = connection.connect(terminal);
         Workload workload = load.workload(DEFAULT_PER_SECOND);
         List<TopicPartition> partitions = topic.ensure(options);
         Meter meter = new Meter(

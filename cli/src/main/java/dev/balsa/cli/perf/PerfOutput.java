@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 
 /** Prints benchmark results. */
 final class PerfOutput {
-    @Option(names = "--json", description = "Print JSON instead of tables.")
+    @Option(names = "--json", description = "Same as -o json.")
     private boolean json;
 
     @Option(names = "--quiet", description = "Suppress progress output.")
@@ -23,7 +23,7 @@ final class PerfOutput {
 
     /** @param settings the benchmark parameters, included in JSON output */
     void write(Terminal terminal, Map<String, Object> settings, PerfResult result) {
-        if (json) {
+        if (json || terminal.isJson()) {
             Map<String, Object> all = new LinkedHashMap<>(settings);
             all.putAll(result.asMap());
             terminal.json(all);

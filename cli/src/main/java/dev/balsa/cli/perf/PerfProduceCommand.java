@@ -36,7 +36,7 @@ final class PerfProduceCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Map<String, String> options = connection.options();
+        Map<String, String> options = connection.connect(terminal);
         Workload workload = load.workload(0);
         var _ = topic.ensure(options);
         Meter meter = new Meter(output.isQuiet() ? line -> {} : terminal::progress, ProduceLoad.ACKNOWLEDGED);

@@ -10,14 +10,15 @@ import dev.balsa.client.consumer.BalsaConsumer;
 import dev.balsa.client.consumer.ConsumerRecord;
 import dev.balsa.client.serialization.ByteArrayDeserializer;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,11 +27,12 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "consume",
-        description = "Writes the records of a topic to standard output, by default one per line.",
+        description = "Writes the records of topics to standard output, by default one per line.",
         footer = {
             "",
             "Examples:",
             "  balsa consume logs --from earliest --until-end",
+            "  balsa consume logs orders --from -10 --until-end -o json",
             "  balsa consume orders --from earliest --isolation-level read_committed",
             "  balsa consume logs --group readers --from earliest",
             "  balsa consume logs --partition 0 --from 100 -n 10 --format '%%o %%k %%v\\n'",
@@ -45,14 +47,15 @@ public final class ConsumeCommand implements Callable<Integer> {
     @Mixin
     private Connection connection = new Connection();
 
-    @Parameters(paramLabel = "TOPIC", description = "Name of the topic.")
-    private String topic = "";
+    @Parameters(paramLabel = "TOPIC", arity = "1..*", description = "Names of the topics.")
+    private List<String> topics = List.of();
 
     @Option(
             names = "--from",
-            paramLabel = "earliest|latest|OFFSET|@TIME",
+            paramLabel = "POSITION",
             defaultValue = "latest",
-            description = "Start position (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Start position in each partition: earliest, latest, an offset, -N for the last N offsets, a time ago such as -15m, or @TIME (default: ${DEFAULT-VALUE}).")
     private String from = "latest";
 
     @Option(names = "--until-end", description = "Stop at the end offsets as of the start of the command.")
@@ -88,10 +91,9 @@ public final class ConsumeCommand implements Callable<Integer> {
     @Option(
             names = "--format",
             paramLabel = "FORMAT",
-            defaultValue = "%v\\n",
-            description = "%%v value, %%k key, %%o offset, %%p partition, %%t topic, %%T timestamp (default: one "
-                    + "value per line).")
-    private String format = "%v\\n";
+            description =
+                    "json, or a template of %%v value, %%k key, %%h headers, %%h{NAME} one header, %%o offset, %%p partition, %%t topic, %%T timestamp (default: one value per line).")
+    private @Nullable String format;
 
     @Option(
             names = "--null-value",
@@ -101,35 +103,82 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        RecordFormat template = RecordFormat.parse(format, nullValue);
-        Map<String, String> options = connection.options();
+        RecordPrinter out = printer();
+        Map<String, String> options = connection.connect(terminal);
         // An automatic commit could cover records that were not written.
         options.put("enable.auto.commit", "false");
         if (isolation != null) {
             options.put("isolation.level", isolation.name().toLowerCase(Locale.ROOT));
         }
         if (group != null) {
-            return callAsMember(group, options, template);
+            return callAsMember(group, options, out);
         }
         StartPosition start = StartPosition.parse(from);
-        List<TopicPartition> partitions = PartitionLookup.find(connection, topic, partition);
+        List<TopicPartition> partitions = topics.stream()
+                .distinct()
+                .flatMap(topic -> PartitionLookup.find(options, topic, partition).stream())
+                .toList();
         options.putIfAbsent("auto.offset.reset", "none");
-        OutputStream out = new StandardOutput();
+
         try (BalsaConsumer<byte[], byte[]> consumer =
                 new BalsaConsumer<>(options, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             consumer.assign(partitions);
+            Map<TopicPartition, Long> ends = untilEnd ? consumer.endOffsets(partitions) : Map.of();
+            long firstOffset = 0;
             switch (start) {
                 case StartPosition.Earliest _ -> consumer.seekToBeginning(partitions);
                 case StartPosition.Latest _ -> consumer.seekToEnd(partitions);
-                case StartPosition.Offset at -> partitions.forEach(part -> consumer.seek(part, at.offset()));
+                case StartPosition.Offset at
+                when partition != null -> partitions.forEach(part -> consumer.seek(part, at.offset()));
+                case StartPosition.Offset at -> {
+                    firstOffset = at.offset();
+                    seekWithinLog(consumer, ends, _ -> at.offset())
+                            .forEach((part, offset) ->
+                                    terminal.progress("warning: " + part + " starts at offset " + offset));
+                }
+                case StartPosition.Last last -> seekWithinLog(consumer, ends, end -> end - last.count());
                 case StartPosition.Time at -> seek(consumer, partitions, at.time());
             }
-            copy(consumer, template, out, untilEnd ? consumer.endOffsets(partitions) : Map.of());
+            copy(consumer, out, firstOffset, ends);
         }
         return ExitCode.OK;
     }
 
-    private int callAsMember(String name, Map<String, String> options, RecordFormat template) throws IOException {
+    private RecordPrinter printer() {
+        if (format == null) {
+            return new RecordPrinter(terminal.isJson() ? null : RecordFormat.parse("%v\\n", nullValue));
+        }
+        if (format.equalsIgnoreCase("json")) {
+            return new RecordPrinter(null);
+        }
+        if (terminal.isJson()) {
+            throw new CommandFailure(ExitCode.USAGE, "-o json and --format conflict", "only one of them");
+        }
+        return new RecordPrinter(RecordFormat.parse(format, nullValue));
+    }
+
+    /**
+     * Seeks to the nearest offset that each partition has.
+     *
+     * @param ends the end offsets, or empty to look them up
+     * @param target maps an end offset to the wanted offset
+     * @return the log start offsets that are above the wanted offset
+     */
+    private static Map<TopicPartition, Long> seekWithinLog(
+            BalsaConsumer<byte[], byte[]> consumer, Map<TopicPartition, Long> ends, LongUnaryOperator target) {
+        Map<TopicPartition, Long> starts = new TreeMap<>(consumer.beginningOffsets(consumer.assignment()));
+        (ends.isEmpty() ? consumer.endOffsets(consumer.assignment()) : ends).forEach((part, end) -> {
+            long start = starts.getOrDefault(part, 0L);
+            long wanted = target.applyAsLong(end);
+            consumer.seek(part, Math.max(start, Math.min(wanted, end)));
+            if (wanted >= start) {
+                starts.remove(part);
+            }
+        });
+        return starts;
+    }
+
+    private int callAsMember(String name, Map<String, String> options, RecordPrinter out) throws IOException {
         if (partition != null || untilEnd) {
             throw new CommandFailure(
                     ExitCode.USAGE,
@@ -144,7 +193,7 @@ public final class ConsumeCommand implements Callable<Integer> {
         }
         options.put("group.id", name);
         options.put("auto.offset.reset", from);
-        long written = GroupConsumer.run(options, topic, template, maxRecords);
+        long written = GroupConsumer.run(options, topics, out, maxRecords);
         terminal.progress(written + " records");
         return ExitCode.OK;
     }
@@ -161,20 +210,20 @@ public final class ConsumeCommand implements Callable<Integer> {
         });
     }
 
-    /** @param ends the offsets to stop at; empty to consume indefinitely */
+    /**
+     * @param firstOffset records below it are skipped, in partitions that had not reached it yet
+     * @param ends the offsets to stop at; empty to consume indefinitely
+     */
     private void copy(
-            BalsaConsumer<byte[], byte[]> consumer,
-            RecordFormat template,
-            OutputStream out,
-            Map<TopicPartition, Long> ends)
+            BalsaConsumer<byte[], byte[]> consumer, RecordPrinter out, long firstOffset, Map<TopicPartition, Long> ends)
             throws IOException {
         long written = 0;
         while (written < maxRecords && !(untilEnd && hasReached(consumer, ends))) {
             for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
                 TopicPartition of = new TopicPartition(record.topic(), record.partition());
                 boolean beyond = untilEnd && record.offset() >= ends.getOrDefault(of, Long.MAX_VALUE);
-                if (!beyond && written < maxRecords) {
-                    template.write(record, out);
+                if (!beyond && record.offset() >= firstOffset && written < maxRecords) {
+                    out.print(record);
                     written++;
                 }
             }

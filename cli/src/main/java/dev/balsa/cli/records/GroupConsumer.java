@@ -9,7 +9,6 @@ import dev.balsa.client.consumer.OffsetAndMetadata;
 import dev.balsa.client.consumer.WakeupException;
 import dev.balsa.client.serialization.ByteArrayDeserializer;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +25,7 @@ final class GroupConsumer {
     private GroupConsumer() {}
 
     /** Returns the number of records printed: {@code maxRecords}, or fewer if the process is shut down. */
-    static long run(Map<String, String> options, String topic, RecordFormat template, long maxRecords)
+    static long run(Map<String, String> options, List<String> topics, RecordPrinter out, long maxRecords)
             throws IOException {
         Map<String, String> all = new HashMap<>(options);
         all.put("max.poll.records", Long.toString(Math.max(1, Math.min(maxRecords, POLL_RECORDS))));
@@ -34,8 +33,8 @@ final class GroupConsumer {
         try (BalsaConsumer<byte[], byte[]> consumer =
                 new BalsaConsumer<>(all, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             leaveAtExit(consumer, left);
-            consumer.subscribe(List.of(topic));
-            return copy(consumer, template, maxRecords);
+            consumer.subscribe(topics);
+            return copy(consumer, out, maxRecords);
         } finally {
             left.countDown();
         }
@@ -53,9 +52,9 @@ final class GroupConsumer {
         }));
     }
 
-    private static long copy(BalsaConsumer<byte[], byte[]> consumer, RecordFormat template, long maxRecords)
+    private static long copy(BalsaConsumer<byte[], byte[]> consumer, RecordPrinter out, long maxRecords)
             throws IOException {
-        OutputStream out = new StandardOutput();
+
         long written = 0;
         try {
             while (written < maxRecords) {
@@ -64,7 +63,7 @@ final class GroupConsumer {
                 boolean printsAll = records.count() <= maxRecords - written;
                 for (ConsumerRecord<byte[], byte[]> record : records) {
                     if (written < maxRecords) {
-                        template.write(record, out);
+                        out.print(record);
                         written++;
                         offsets.put(
                                 new TopicPartition(record.topic(), record.partition()),

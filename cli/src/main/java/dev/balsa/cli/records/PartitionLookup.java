@@ -1,13 +1,12 @@
 package dev.balsa.cli.records;
 
 import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.Connection;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.AdminOptions;
 import dev.balsa.client.admin.BalsaAdmin;
-import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Resolves a command's topic and optional partition to a list of partitions. */
@@ -20,9 +19,8 @@ final class PartitionLookup {
      *
      * @param partition null for all
      */
-    static List<TopicPartition> find(Connection connection, String topic, @Nullable Integer partition)
-            throws IOException {
-        try (BalsaAdmin admin = new BalsaAdmin(AdminOptions.selectFrom(connection.options()))) {
+    static List<TopicPartition> find(Map<String, String> options, String topic, @Nullable Integer partition) {
+        try (BalsaAdmin admin = new BalsaAdmin(AdminOptions.selectFrom(options))) {
             List<TopicPartition> all = admin.describeTopic(topic).partitions().stream()
                     .map(part -> new TopicPartition(topic, part.partition()))
                     .toList();

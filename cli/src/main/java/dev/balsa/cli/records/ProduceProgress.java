@@ -1,6 +1,7 @@
 package dev.balsa.cli.records;
 
 import dev.balsa.cli.ErrorMapper;
+import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
 import dev.balsa.client.producer.Callback;
 import dev.balsa.client.producer.RecordMetadata;
@@ -58,6 +59,7 @@ final class ProduceProgress implements Callback {
                     acknowledged.get() + " of " + sentRecords + " records were acknowledged before this error:");
             throw ErrorMapper.of(problem);
         }
+        terminal.result(Json.of("records", acknowledged.get(), "input_bytes", sentBytes, "acks", acks));
         terminal.progress(String.format(
                 Locale.ROOT,
                 "%d records, %.1f MB in %.1f s: %.0f records/s, %.1f MB/s; %s",

@@ -2,6 +2,7 @@ package dev.balsa.cli.records;
 
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Units;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 
@@ -13,6 +14,9 @@ sealed interface StartPosition {
 
     record Offset(long offset) implements StartPosition {}
 
+    /** This many offsets before the end of each partition. */
+    record Last(long count) implements StartPosition {}
+
     /** The first record with a timestamp at or after this time. */
     record Time(Instant time) implements StartPosition {}
 
@@ -20,7 +24,7 @@ sealed interface StartPosition {
         return switch (text) {
             case "earliest" -> new Earliest();
             case "latest" -> new Latest();
-            default -> text.startsWith("@") ? time(text) : offset(text);
+            default -> text.startsWith("@") ? time(text) : number(text);
         };
     }
 
@@ -35,18 +39,18 @@ sealed interface StartPosition {
         }
     }
 
-    private static StartPosition offset(String text) {
+    private static StartPosition number(String text) {
         try {
-            long offset = Long.parseLong(text);
-            if (offset >= 0) {
-                return new Offset(offset);
+            if (Units.isTimeAgo(text)) {
+                return new Time(Instant.now().minus(Units.duration(text.substring(1))));
             }
-        } catch (NumberFormatException e) {
-            // Reported below, like a negative number.
+            long number = Long.parseLong(text);
+            return text.startsWith("-") ? new Last(Math.negateExact(number)) : new Offset(number);
+        } catch (IllegalArgumentException | ArithmeticException e) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "'" + text + "' is not a valid start position",
+                    "--from earliest, latest, an offset, -10, -15m or @TIME");
         }
-        throw new CommandFailure(
-                ExitCode.USAGE,
-                "'" + text + "' is not a valid start position",
-                "--from earliest, latest, an offset or @TIME");
     }
 }

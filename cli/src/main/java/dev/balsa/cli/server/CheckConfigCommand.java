@@ -2,11 +2,16 @@ package dev.balsa.cli.server;
 
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.ConfigException;
 import dev.balsa.broker.config.ConfigSource;
+import dev.balsa.broker.server.BrokerSettings;
+import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import dev.balsa.common.config.ConfigKey;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -23,15 +28,29 @@ final class CheckConfigCommand implements Callable<Integer> {
     @Mixin
     private ServerConfiguration configuration = new ServerConfiguration();
 
+    private record Row(String name, String value, String source, String allowed, String description) {}
+
     @Override
     public Integer call() {
         BrokerConfig config = configuration.read(terminal);
         Table table = new Table("OPTION", "VALUE", "SOURCE", "ALLOWED", "DESCRIPTION");
+        List<Row> rows = new ArrayList<>();
         for (ConfigKey<?> key : BrokerKeys.ALL) {
             ConfigSource source = config.source(key);
-            table.row(key.name(), config.text(key), source.name().toLowerCase(Locale.ROOT), key.range(), key.doc());
+            rows.add(new Row(
+                    key.name(), config.text(key), source.name().toLowerCase(Locale.ROOT), key.range(), key.doc()));
         }
-        table.lines().forEach(terminal::line);
+        rows.forEach(row -> table.row(row.name(), row.value(), row.source(), row.allowed(), row.description()));
+        terminal.result(rows, table.lines());
+        // Without a file, the command only lists the options, and required ones may be missing.
+        if (configuration.hasFile()) {
+            try {
+                BrokerSettings.of(config);
+            } catch (ConfigException e) {
+                throw new CommandFailure(
+                        ExitCode.USAGE, String.join("; ", e.problems()), "correcting these options in the file");
+            }
+        }
         return ExitCode.OK;
     }
 }

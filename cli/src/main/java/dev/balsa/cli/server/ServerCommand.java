@@ -7,5 +7,11 @@ import picocli.CommandLine.Command;
 @Command(
         name = "server",
         description = "Configures and runs one broker.",
-        subcommands = {StartCommand.class, CheckConfigCommand.class, SpeedUpCommand.class, RehearseCommand.class})
+        subcommands = {
+            StartCommand.class,
+            CheckConfigCommand.class,
+            ImportConfigCommand.class,
+            SpeedUpCommand.class,
+            RehearseCommand.class
+        })
 public final class ServerCommand {}

@@ -3,6 +3,7 @@ package dev.balsa.cli.server;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.cli.Terminal;
+import dev.balsa.cli.Units;
 import dev.balsa.cli.process.BrokerMain;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -24,12 +25,16 @@ final class ServerConfiguration {
             description = "Overrides an option from the file or environment; may be repeated.")
     private Map<String, String> overrides = new LinkedHashMap<>();
 
+    boolean hasFile() {
+        return file != null;
+    }
+
     BrokerConfig read(Terminal terminal) {
         ConfigReader reader = new ConfigReader();
         if (file != null) {
             reader.file(file);
         }
-        reader.environment(System.getenv()).overrides(overrides);
+        reader.environment(System.getenv()).overrides(Units.expand(overrides));
         reader.warnings().forEach(warning -> terminal.progress("warning: " + warning));
         return BrokerMain.read(reader);
     }

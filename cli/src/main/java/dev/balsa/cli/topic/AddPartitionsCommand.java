@@ -1,10 +1,8 @@
 package dev.balsa.cli.topic;
 
 import dev.balsa.cli.AdminCommand;
-import dev.balsa.cli.OutputFormat;
 import java.io.IOException;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -14,9 +12,6 @@ import picocli.CommandLine.Parameters;
                 + "partitions.",
         footer = {"", "Example:", "  balsa topic add-partitions logs --partitions 12"})
 final class AddPartitionsCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic.")
     private String topic = "";
 
@@ -29,6 +24,6 @@ final class AddPartitionsCommand extends AdminCommand {
 
     @Override
     protected void run() throws IOException {
-        TopicView.show(admin().addPartitions(topic, partitions), terminal, format);
+        TopicView.show(admin().addPartitions(topic, partitions), terminal);
     }
 }

@@ -3,7 +3,7 @@ package dev.balsa.cli.topic;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.OutputFormat;
+import dev.balsa.cli.Units;
 import dev.balsa.cli.membership.Moves;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.TopicDescription;
@@ -22,14 +22,11 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Examples:",
-            "  balsa topic alter logs --config retention.ms=86400000 --config segment.bytes=64MiB",
+            "  balsa topic alter logs --config retention.ms=1d --config segment.bytes=64MiB",
             "  balsa topic alter logs --delete-config retention.ms",
             "  balsa topic alter logs --replication-factor 5 --throttle 50MiB"
         })
 final class AlterCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic.")
     private String topic = "";
 
@@ -74,7 +71,7 @@ final class AlterCommand extends AdminCommand {
                     "no changes specified",
                     "--config KEY=VALUE, --delete-config KEY or --replication-factor N");
         }
-        TopicView.show(admin().alterTopic(topic, configs, deleted), terminal, format);
+        TopicView.show(admin().alterTopic(topic, Units.expand(configs), deleted), terminal);
     }
 
     private void resize(int factor) throws IOException {
@@ -89,7 +86,6 @@ final class AlterCommand extends AdminCommand {
         if (moves.run(
                 admin,
                 terminal,
-                format,
                 options -> admin.membership().changeReplicationFactor(topic, factor, options),
                 status -> !status.replicationFactors().containsKey(topic))) {
             TopicDescription changed = admin.describeTopic(topic);
@@ -100,7 +96,7 @@ final class AlterCommand extends AdminCommand {
                         "the change was cancelled or replaced by another",
                         "balsa topic describe " + topic);
             }
-            TopicView.show(changed, terminal, format);
+            TopicView.show(changed, terminal);
         }
     }
 }

@@ -1,13 +1,16 @@
 package dev.balsa.cli.topic;
 
 import dev.balsa.cli.AdminCommand;
-import dev.balsa.cli.OutputFormat;
+import dev.balsa.cli.CommandFailure;
+import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Units;
 import dev.balsa.client.admin.NewTopic;
 import dev.balsa.client.admin.TopicDescription;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -18,12 +21,9 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  balsa topic create logs --partitions 6 --replication-factor 3",
-            "  balsa topic create logs --config retention.ms=86400000 --config retention.bytes=10GiB"
+            "  balsa topic create logs --config retention.ms=1d --config retention.bytes=10GiB"
         })
 final class CreateCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic.")
     private String topic = "";
 
@@ -46,10 +46,30 @@ final class CreateCommand extends AdminCommand {
                     "An option of the topic: retention.ms, retention.bytes, segment.bytes or segment.ms; may be repeated.")
     private Map<String, String> configs = Map.of();
 
+    @Option(
+            names = "--replica-assignment",
+            split = ",",
+            paramLabel = "BROKER:BROKER",
+            description = "The brokers of each partition, such as 1:2:3,2:3:4, instead of -p and -r.")
+    private List<String> assignment = List.of();
+
+    private static List<Integer> brokers(String partition) {
+        if (!partition.matches("\\d{1,9}(:\\d{1,9})*")) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "--replica-assignment is malformed", "list broker ids as in 1:2:3,2:3:4");
+        }
+        return Stream.of(partition.split(":", -1)).map(Integer::valueOf).toList();
+    }
+
     @Override
     protected void run() throws IOException {
-        TopicDescription created = admin().createTopic(new NewTopic(topic, partitions, replicationFactor, configs));
+        TopicDescription created = admin().createTopic(new NewTopic(
+                topic,
+                partitions,
+                replicationFactor,
+                Units.expand(configs),
+                assignment.stream().map(CreateCommand::brokers).toList()));
         terminal.progress("created " + created.name());
-        TopicView.show(created, terminal, format);
+        TopicView.show(created, terminal);
     }
 }

@@ -1,6 +1,7 @@
 package dev.balsa.cli.topic;
 
 import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -23,6 +24,6 @@ final class DeleteCommand extends AdminCommand {
             terminal.confirm("Delete topic " + topic + " and all its records?", "--yes");
         }
         admin().deleteTopic(topic);
-        terminal.line("deleted " + topic);
+        terminal.result(Json.of("deleted", topic), "deleted " + topic);
     }
 }

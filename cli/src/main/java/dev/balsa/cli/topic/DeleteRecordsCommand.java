@@ -3,7 +3,6 @@ package dev.balsa.cli.topic;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
@@ -13,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -28,9 +26,6 @@ import picocli.CommandLine.Parameters;
         })
 final class DeleteRecordsCommand extends AdminCommand {
     private static final String LATEST = "latest";
-
-    @Mixin
-    private OutputFormat format = new OutputFormat();
 
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic.")
     private String topic = "";
@@ -76,7 +71,7 @@ final class DeleteRecordsCommand extends AdminCommand {
     }
 
     private void show(Map<Integer, Long> starts) {
-        if (format.isJson()) {
+        if (terminal.isJson()) {
             terminal.json(starts.entrySet().stream()
                     .map(start -> Map.of("partition", start.getKey(), "log_start_offset", start.getValue()))
                     .toList());

@@ -1,14 +1,12 @@
 package dev.balsa.cli.topic;
 
 import dev.balsa.cli.AdminCommand;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.ReplicationDescription;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -16,9 +14,6 @@ import picocli.CommandLine.Parameters;
         description = "Shows a topic's options and each partition's leader, in-sync replicas and offsets.",
         footer = {"", "Example:", "  balsa topic describe logs"})
 final class DescribeCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic.")
     private String topic = "";
 
@@ -27,7 +22,7 @@ final class DescribeCommand extends AdminCommand {
         BalsaAdmin admin = admin();
         // In this order: the first call waits until its broker has the newest metadata of all reachable brokers.
         List<ReplicationDescription> replication = replication(admin);
-        TopicView.show(admin.describeTopicFromAnyBroker(topic), replication, terminal, format);
+        TopicView.show(admin.describeTopicFromAnyBroker(topic), replication, terminal);
     }
 
     private List<ReplicationDescription> replication(BalsaAdmin admin) {

@@ -1,7 +1,6 @@
 package dev.balsa.cli.topic;
 
 import dev.balsa.cli.AdminCommand;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.client.IsolationLevel;
 import dev.balsa.client.TopicPartition;
@@ -18,7 +17,6 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -31,9 +29,6 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Examples:", "  balsa topic offsets logs", "  balsa topic offsets logs --at 2026-03-01T00:00:00Z"
         })
 final class OffsetsCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Parameters(paramLabel = "TOPIC", description = "Name of the topic.")
     private String topic = "";
 
@@ -53,7 +48,7 @@ final class OffsetsCommand extends AdminCommand {
         for (PartitionDescription description : admin.describeTopic(topic).partitions()) {
             rows.add(row(admin, new TopicPartition(topic, description.partition())));
         }
-        if (format.isJson()) {
+        if (terminal.isJson()) {
             terminal.json(rows);
         } else {
             table(rows).lines().forEach(terminal::line);

@@ -3,9 +3,9 @@ package dev.balsa.cli.topic;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import dev.balsa.cli.Json;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
+import dev.balsa.cli.Units;
 import dev.balsa.client.admin.PartitionDescription;
 import dev.balsa.client.admin.ReplicationDescription;
 import dev.balsa.client.admin.TopicDescription;
@@ -25,22 +25,23 @@ final class TopicView {
 
     private TopicView() {}
 
-    static void show(TopicDescription topic, Terminal terminal, OutputFormat format) {
-        show(topic, List.of(), terminal, format);
+    static void show(TopicDescription topic, Terminal terminal) {
+        show(topic, List.of(), terminal);
     }
 
     /** @param replication ordered by partition; empty to show the assignment only */
-    static void show(
-            TopicDescription topic, List<ReplicationDescription> replication, Terminal terminal, OutputFormat format) {
+    static void show(TopicDescription topic, List<ReplicationDescription> replication, Terminal terminal) {
         topic.warnings().forEach(warning -> terminal.progress("warning: " + warning));
-        if (format.isJson()) {
+        if (terminal.isJson()) {
             terminal.json(document(topic, replication));
             return;
         }
         terminal.line("topic " + topic.name() + ", id " + topic.topicId() + ", replication factor "
                 + topic.replicationFactor());
-        topic.configs().forEach((key, value) -> terminal.line("  " + key + "=" + value));
-        topic.defaultConfigs().forEach((key, value) -> terminal.line("  " + key + "=" + value + " (default)"));
+        topic.configs().forEach((key, value) -> terminal.line("  " + key + "=" + value + Units.comment(key, value)));
+        topic.defaultConfigs()
+                .forEach((key, value) ->
+                        terminal.line("  " + key + "=" + value + " (default)" + Units.comment(key, value)));
         if (replication.size() == topic.partitions().size()) {
             showReplication(topic, replication, terminal);
         } else {

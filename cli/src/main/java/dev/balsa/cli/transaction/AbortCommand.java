@@ -1,6 +1,7 @@
 package dev.balsa.cli.transaction;
 
 import dev.balsa.cli.AdminCommand;
+import dev.balsa.cli.Json;
 import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
 import picocli.CommandLine.Command;
@@ -28,10 +29,12 @@ final class AbortCommand extends AdminCommand {
             terminal.confirm("Abort the open transaction of " + id + " and discard its records?", "--yes");
         }
         if (admin.transactions().abort(id)) {
-            terminal.line("aborted the open transaction of " + id);
+            terminal.result(Json.of("transactional_id", id, "aborted", true), "aborted the open transaction of " + id);
         } else {
-            terminal.line(id + " has no open transaction; its state is "
-                    + TransactionView.state(admin.transactions().describe(id)));
+            terminal.result(
+                    Json.of("transactional_id", id, "aborted", false),
+                    id + " has no open transaction; its state is "
+                            + TransactionView.state(admin.transactions().describe(id)));
         }
     }
 }

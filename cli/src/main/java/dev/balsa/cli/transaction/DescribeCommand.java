@@ -1,7 +1,6 @@
 package dev.balsa.cli.transaction;
 
 import dev.balsa.cli.AdminCommand;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.TransactionDescription;
@@ -10,7 +9,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -18,16 +16,13 @@ import picocli.CommandLine.Parameters;
         description = "Shows the latest transaction of a transactional id, and the partitions that wait for it.",
         footer = {"", "Example:", "  balsa transaction describe billing-1"})
 final class DescribeCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Parameters(paramLabel = "ID", description = "The transactional id.")
     private String id = "";
 
     @Override
     protected void run() throws IOException {
         TransactionDescription transaction = admin().transactions().describe(id);
-        if (format.isJson()) {
+        if (terminal.isJson()) {
             terminal.json(TransactionView.document(transaction));
         } else {
             table(transaction).lines().forEach(terminal::line);

@@ -1,14 +1,12 @@
 package dev.balsa.cli.transaction;
 
 import dev.balsa.cli.AdminCommand;
-import dev.balsa.cli.OutputFormat;
 import dev.balsa.cli.Table;
 import dev.balsa.client.admin.TransactionDescription;
 import dev.balsa.client.admin.TransactionState;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -16,9 +14,6 @@ import picocli.CommandLine.Option;
         description = "Lists transactional ids with the state of their latest transaction.",
         footer = {"", "Examples:", "  balsa transaction list", "  balsa transaction list --state ongoing"})
 final class ListCommand extends AdminCommand {
-    @Mixin
-    private OutputFormat format = new OutputFormat();
-
     @Option(
             names = "--state",
             paramLabel = "STATE",
@@ -31,7 +26,7 @@ final class ListCommand extends AdminCommand {
         List<TransactionDescription> transactions = admin().transactions().list().stream()
                 .filter(one -> states.isEmpty() || states.contains(one.state()))
                 .toList();
-        if (format.isJson()) {
+        if (terminal.isJson()) {
             terminal.json(transactions.stream().map(TransactionView::summary).toList());
         } else {
             Table table = new Table("TRANSACTIONAL ID", "STATE", "OPEN SINCE", "TIMEOUT MS", "COORDINATOR");

@@ -13,6 +13,7 @@ import dev.balsa.client.net.NettyChannelFactory;
 import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.proto.v1.AddPartitionsRequest;
 import dev.balsa.proto.v1.AlterTopicRequest;
+import dev.balsa.proto.v1.CancelReassignmentRequest;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.DeleteRecordsRequest;
@@ -23,6 +24,7 @@ import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.GetTopicRequest;
 import dev.balsa.proto.v1.GetTopicResponse;
 import dev.balsa.proto.v1.ListDataDirectoriesRequest;
+import dev.balsa.proto.v1.ListElectionsRequest;
 import dev.balsa.proto.v1.ListOffsetsPartition;
 import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListOffsetsResponse;
@@ -33,6 +35,7 @@ import dev.balsa.proto.v1.ListedOffset;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.ReassignPartitionRequest;
+import dev.balsa.proto.v1.ReplicaAssignment;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransferLeadershipRequest;
 import io.grpc.Status;
@@ -78,6 +81,11 @@ public final class BalsaAdmin implements AutoCloseable {
                 .setPartitions(topic.partitions())
                 .setReplicationFactor(topic.replicationFactor())
                 .putAllConfigs(topic.configs())
+                .addAllAssignments(topic.assignments().stream()
+                        .map(brokers -> ReplicaAssignment.newBuilder()
+                                .addAllReplicas(brokers)
+                                .build())
+                        .toList())
                 .build();
         return calls.change(
                         TopicServiceGrpc.getCreateTopicMethod(),
@@ -91,6 +99,12 @@ public final class BalsaAdmin implements AutoCloseable {
     /** Compares only config keys, because brokers normalize the values. */
     private static boolean matches(NewTopic requested, TopicDescription existing) {
         return requested.configs().keySet().equals(existing.configs().keySet())
+                && (requested.assignments().isEmpty()
+                        || requested
+                                .assignments()
+                                .equals(existing.partitions().stream()
+                                        .map(PartitionDescription::replicas)
+                                        .toList()))
                 && (requested.partitions() == 0
                         || requested.partitions() == existing.partitions().size())
                 && (requested.replicationFactor() == 0
@@ -203,6 +217,20 @@ public final class BalsaAdmin implements AutoCloseable {
     }
 
     /**
+     * Sends a partition back to the brokers that it had before its reassignment, and returns once that is recorded.
+     *
+     * @throws BalsaException with reason {@code NO_REASSIGNMENT_IN_PROGRESS} if it is not moving, which may also be the
+     *     effect of an attempt whose response was lost
+     */
+    public PartitionDescription cancelReassignment(TopicPartition partition) {
+        CancelReassignmentRequest request = CancelReassignmentRequest.newBuilder()
+                .setTarget(PartitionMessages.toProto(partition))
+                .build();
+        return ResponseMapper.partition(calls.call(PartitionServiceGrpc.getCancelReassignmentMethod(), request)
+                .getPartition());
+    }
+
+    /**
      * Permanently deletes all records before an offset on all replicas. Returns once they are no longer readable.
      *
      * @param beforeOffset the first offset to keep, or -1 for the current end offset; a no-op at or below the log start
@@ -242,6 +270,11 @@ public final class BalsaAdmin implements AutoCloseable {
         return calls.call(FetchServiceGrpc.getListOffsetsMethod(), request, BalsaAdmin::failure)
                 .getOffsets(0)
                 .getOffset();
+    }
+
+    /** Prepares a search of all partitions of a topic. It sends no request until its first step. */
+    public RecordSearch search(String topic, RecordSearch.Filter filter, IsolationLevel isolation) {
+        return new RecordSearch(calls, topic, filter, isolation);
     }
 
     private static ListOffsetsPartition.Builder query(OffsetSpec spec) {
@@ -286,6 +319,20 @@ public final class BalsaAdmin implements AutoCloseable {
         calls.addEndpoints(
                 cluster.brokers().stream().map(BrokerDescription::endpoint).toList());
         return cluster;
+    }
+
+    /**
+     * Lists the elections that one broker has learned of since it started, newest first. Needs no controller quorum.
+     *
+     * @param topic empty for all topics and the controller quorum
+     */
+    public List<ElectionListing> listElections(String topic) {
+        calls.preferResponsiveBroker();
+        ListElectionsRequest request =
+                ListElectionsRequest.newBuilder().setTopic(topic).build();
+        return calls.call(ClusterServiceGrpc.getListElectionsMethod(), request).getBurstsList().stream()
+                .map(ElectionListing::of)
+                .toList();
     }
 
     /**
@@ -336,6 +383,11 @@ public final class BalsaAdmin implements AutoCloseable {
     /** Growing, shrinking and balancing the cluster; usable until this client is closed. */
     public MembershipAdmin membership() {
         return new MembershipAdmin(calls);
+    }
+
+    /** Run-time options; usable until this client is closed. */
+    public ConfigAdmin configs() {
+        return new ConfigAdmin(calls);
     }
 
     /** Users, ACLs and quotas; usable until this client is closed. */

@@ -25,6 +25,8 @@ final class AssignedPartition {
 
     private final TopicPartition partition;
     private final BatchCursor cursor;
+    private final ReplicaChoice replica = new ReplicaChoice();
+    private Runnable activate = () -> {};
     private String topicId;
     private boolean topicConfirmed;
     private boolean topicRejected;
@@ -35,7 +37,7 @@ final class AssignedPartition {
     private Demand demand = Demand.NONE;
     private @Nullable OffsetQuery pendingQuery;
     private OffsetLookups.@Nullable Receiver lookup;
-    private @Nullable InFlightFetch call;
+    private @Nullable FetchSession session;
     private @Nullable BalsaException failure;
     private int failures;
     private long notBeforeMs;
@@ -56,6 +58,25 @@ final class AssignedPartition {
         this.topicId = topicId;
         this.topicConfirmed = !topicId.isEmpty();
         this.cursor = new BatchCursor(checkCrcs);
+    }
+
+    /** Sets the callback for every change that can end {@link #isIdle}. */
+    void onActivity(Runnable callback) {
+        activate = callback;
+    }
+
+    /** Returns whether the partition only waits for new records, so that polls and fetches need not visit it. */
+    boolean isIdle() {
+        return session != null && isFetchable(1) && position == nextFetchOffset && !hasBacklog() && !topicRejected;
+    }
+
+    /** Returns whether records are known to exist after those fetched. */
+    boolean hasBacklog() {
+        return nextFetchOffset < endOffset;
+    }
+
+    ReplicaChoice replica() {
+        return replica;
     }
 
     TopicPartition partition() {
@@ -89,6 +110,7 @@ final class AssignedPartition {
     /** Records that a broker knows no topic with this id. */
     void rejectTopic() {
         topicRejected = true;
+        activate.run();
     }
 
     boolean isTopicRejected() {
@@ -142,6 +164,7 @@ final class AssignedPartition {
     /** Withholds records while the partition is outside the subscription or the listener has not accepted it. */
     void suspended(boolean value) {
         suspended = value;
+        activate.run();
     }
 
     /** Returns true once, so that the listener hears of the revocation or loss only once. */
@@ -170,6 +193,7 @@ final class AssignedPartition {
     /** Stops fetching and returning records, pending revocation. */
     void revoke() {
         revoked = true;
+        activate.run();
     }
 
     boolean isRevoked() {
@@ -184,6 +208,7 @@ final class AssignedPartition {
     void endOffset(long offset) {
         // Fetch and lookup responses arrive in any order.
         endOffset = Math.max(endOffset, offset);
+        activate.run();
     }
 
     /** Sets the position, discarding buffered batches and in-flight requests. */
@@ -205,9 +230,8 @@ final class AssignedPartition {
 
     private void resetFetchState() {
         cursor.clear();
-        if (call != null) {
-            call.detach(this);
-            call = null;
+        if (session != null) {
+            session.remove(this);
         }
         pendingQuery = null;
         lookup = null;
@@ -262,7 +286,6 @@ final class AssignedPartition {
         return position != NO_POSITION
                 && demand == Demand.RECORDS
                 && isReadable()
-                && call == null
                 && failure == null
                 && cursor.bufferedBytes() < maxBufferedBytes;
     }
@@ -296,6 +319,7 @@ final class AssignedPartition {
 
     void paused(boolean value) {
         paused = value;
+        activate.run();
         if (paused && demand == Demand.RECORDS) {
             demand = Demand.POSITION;
         }
@@ -304,6 +328,7 @@ final class AssignedPartition {
     /** Suspends lookups and fetches until the next {@code poll} or {@code position}. */
     void clearDemand() {
         demand = Demand.NONE;
+        activate.run();
     }
 
     void demandPosition() {
@@ -334,12 +359,13 @@ final class AssignedPartition {
     }
 
     @Nullable
-    InFlightFetch call() {
-        return call;
+    FetchSession session() {
+        return session;
     }
 
-    void call(@Nullable InFlightFetch value) {
-        call = value;
+    void session(@Nullable FetchSession value) {
+        session = value;
+        activate.run();
     }
 
     /** Returns the error that {@code poll} throws until the next seek, or null. */
@@ -350,6 +376,7 @@ final class AssignedPartition {
 
     void fail(BalsaException cause) {
         failure = cause;
+        activate.run();
         failureReported = false;
     }
 

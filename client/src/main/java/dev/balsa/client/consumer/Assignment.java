@@ -2,22 +2,29 @@ package dev.balsa.client.consumer;
 
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The assigned partitions, in fetch order. */
+/** The assigned partitions. Work per poll and per fetch visits only the {@link #active} ones. */
 final class Assignment {
     private final Map<TopicPartition, AssignedPartition> partitions = new LinkedHashMap<>();
-    private final Set<String> topics = new LinkedHashSet<>();
+    private final Set<AssignedPartition> active = new LinkedHashSet<>();
+    private final Map<String, Integer> partitionsPerTopic = new LinkedHashMap<>();
+    private long changes;
 
     void add(AssignedPartition partition) {
         partitions.put(partition.partition(), partition);
-        topics.add(partition.partition().topic());
+        partitionsPerTopic.merge(partition.partition().topic(), 1, Integer::sum);
+        partition.onActivity(() -> activate(partition));
+        activate(partition);
+        changes++;
     }
 
     /** Removes a partition; responses to its in-flight requests are ignored. */
@@ -26,16 +33,35 @@ final class Assignment {
         AssignedPartition removed = partitions.remove(partition);
         if (removed != null) {
             removed.seek(0);
-            topics.clear();
-            partitions.keySet().forEach(left -> topics.add(left.topic()));
+            removed.onActivity(() -> {});
+            active.remove(removed);
+            partitionsPerTopic.computeIfPresent(partition.topic(), (topic, count) -> count == 1 ? null : count - 1);
+            changes++;
         }
         return removed;
     }
 
     void moveToEnd(AssignedPartition partition) {
-        if (partitions.remove(partition.partition(), partition)) {
-            partitions.put(partition.partition(), partition);
-        }
+        active.remove(partition);
+        active.add(partition);
+    }
+
+    void activate(AssignedPartition partition) {
+        active.add(partition);
+    }
+
+    void deactivateIdle() {
+        active.removeIf(AssignedPartition::isIdle);
+    }
+
+    /** Returns a snapshot, in fetch order, that includes all partitions that are not idle. */
+    List<AssignedPartition> active() {
+        return new ArrayList<>(active);
+    }
+
+    /** Counts additions and removals. */
+    long changes() {
+        return changes;
     }
 
     Collection<AssignedPartition> all() {
@@ -47,7 +73,7 @@ final class Assignment {
     }
 
     Set<String> topics() {
-        return topics;
+        return partitionsPerTopic.keySet();
     }
 
     @Nullable
@@ -89,7 +115,7 @@ final class Assignment {
      * @param onlyUnreported skip errors that were thrown before, so that other partitions can make progress
      */
     void throwFailure(boolean onlyUnreported) {
-        for (AssignedPartition partition : partitions.values()) {
+        for (AssignedPartition partition : active) {
             BalsaException failure = partition.failure();
             if (failure != null && partition.isReadable() && (!onlyUnreported || partition.hasUnreportedFailure())) {
                 partition.markFailureReported();

@@ -22,6 +22,7 @@ import dev.balsa.client.net.TopicNames;
 import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.client.serialization.Deserializer;
 import dev.balsa.common.net.Backoff;
+import dev.balsa.common.record.RecordBatch;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.ConcurrentModificationException;
@@ -55,7 +56,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(BalsaConsumer.class);
 
     /** A response may exceed the requested size by one maximum-size batch. */
-    private static final int MAX_INBOUND_BYTES = Fetcher.MAX_RESPONSE_BYTES + (9 << 20);
+    private static final int MAX_INBOUND_BYTES = FetchSender.MAX_RESPONSE_BYTES + 2 * RecordBatch.MAX_BYTES;
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
     private static final long LEAVE_TIMEOUT_MS = 10_000;
@@ -79,6 +80,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
     private final MetadataCache metadata;
     private final Assignment assignment;
     private final ConsumerEventLoop loop;
+    private final Fetcher fetcher;
     private final OffsetSearch search;
     private final Positions positions;
     private final TopicLookups topicLookups;
@@ -112,7 +114,8 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
                 validateBootstrap(ConsumerConfig.TABLE.read(options)),
                 keyDeserializer,
                 valueDeserializer,
-                new NettyChannelFactory(MAX_INBOUND_BYTES, ClientSecurity.of(options)),
+                new NettyChannelFactory(
+                        MAX_INBOUND_BYTES, ClientSecurity.of(options), options.get(ConsumerConfig.CLIENT_ID_CONFIG)),
                 ClientClock.SYSTEM,
                 new Random());
     }
@@ -158,7 +161,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
         this.loop = new ConsumerEventLoop(inbox, clock, refresher, cluster, assignment);
         this.topicLookups = new TopicLookups(context, new UnaryCalls(controlChannels, inbox), loop);
         OffsetLookups lookups = new OffsetLookups(context);
-        Fetcher fetcher = new Fetcher(context, lookups, assignment, settings.reset());
+        this.fetcher = new Fetcher(context, lookups, assignment, settings.reset(), inbox);
         this.search = new OffsetSearch(context, lookups, loop);
         this.positions = new Positions(context, assignment, lookups, fetcher, search, loop);
         loop.add(fetcher::step);
@@ -352,7 +355,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
         Map<TopicPartition, List<ConsumerRecord<K, V>>> records = new LinkedHashMap<>();
         loop.await(timeout, () -> {
             boolean mayRead = prepareToRead();
-            assignment.all().forEach(AssignedPartition::demandRecords);
+            assignment.active().forEach(AssignedPartition::demandRecords);
             // A wakeup during a listener or callback was deferred.
             loop.throwIfWoken();
             if (disconnected || mode == Mode.NONE) {
@@ -363,7 +366,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
             }
             // Busy partitions must not hide the error of another one.
             assignment.throwFailure(true);
-            records.putAll(collector.collect(assignment.all()));
+            records.putAll(collector.collect(assignment.active()));
             if (records.isEmpty()) {
                 assignment.throwFailure(false);
             }
@@ -378,7 +381,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
     /** Runs commit callbacks, auto-commit and rebalancing. Returns whether poll may return records. */
     private boolean prepareToRead() {
         if (mode == Mode.PARTITIONS) {
-            assignment.all().forEach(positions::followRecreatedTopic);
+            assignment.active().forEach(positions::followRecreatedTopic);
         }
         if (group == null) {
             return true;
@@ -398,7 +401,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
 
     private long largestLag() {
         long largest = 0;
-        for (AssignedPartition partition : assignment.all()) {
+        for (AssignedPartition partition : assignment.active()) {
             largest = Math.max(largest, partition.lag().orElse(0));
         }
         return largest;
@@ -618,6 +621,7 @@ public final class BalsaConsumer<K, V> implements Consumer<K, V> {
             }
         } finally {
             disconnected = true;
+            fetcher.close(new UnaryCalls(dataChannels, Runnable::run), remainingMs(deadlineMs));
             metadata.close();
             dataChannels.close();
             controlChannels.close();

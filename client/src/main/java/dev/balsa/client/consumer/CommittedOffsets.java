@@ -65,7 +65,7 @@ final class CommittedOffsets implements ConsumerEventLoop.Task {
             return notBeforeMs;
         }
         List<AssignedPartition> waiting = new ArrayList<>();
-        for (AssignedPartition partition : assignment.all()) {
+        for (AssignedPartition partition : assignment.active()) {
             if (partition.awaitsCommitted()
                     && partition.isPositionDemanded()
                     && partition.failure() == null

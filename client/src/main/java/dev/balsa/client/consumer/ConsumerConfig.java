@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 public final class ConsumerConfig {
     public static final String BOOTSTRAP_SERVERS_CONFIG = "bootstrap.servers";
     public static final String CLIENT_ID_CONFIG = "client.id";
+    public static final String CLIENT_RACK_CONFIG = "client.rack";
     public static final String CLIENT_DNS_LOOKUP_CONFIG = "client.dns.lookup";
     public static final String GROUP_ID_CONFIG = "group.id";
     public static final String GROUP_INSTANCE_ID_CONFIG = "group.instance.id";
@@ -51,7 +52,6 @@ public final class ConsumerConfig {
     // Kafka options that are ignored, or accepted only with the value that describes this client.
     public static final String ALLOW_AUTO_CREATE_TOPICS_CONFIG = "allow.auto.create.topics";
     public static final String BOOTSTRAP_RESOLVE_TIMEOUT_MS_CONFIG = "bootstrap.resolve.timeout.ms";
-    public static final String CLIENT_RACK_CONFIG = "client.rack";
     public static final String CONFIG_PROVIDERS_CONFIG = "config.providers";
     public static final String CONNECTIONS_MAX_IDLE_MS_CONFIG = "connections.max.idle.ms";
     public static final String ENABLE_METRICS_PUSH_CONFIG = "enable.metrics.push";
@@ -182,6 +182,9 @@ public final class ConsumerConfig {
                         1 << 20,
                         0,
                         "maximum bytes per partition in a fetch response; a single batch may be larger"),
+                label(
+                        CLIENT_RACK_CONFIG,
+                        "read from a replica with this broker.rack, even if it is a follower; empty: from leaders"),
                 flag(CHECK_CRCS_CONFIG, true, "verify the checksum of every batch"));
     }
 

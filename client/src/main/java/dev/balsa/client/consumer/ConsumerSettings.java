@@ -14,12 +14,14 @@ import org.slf4j.Logger;
 /**
  * The validated consumer configuration. Times are in milliseconds, sizes in bytes.
  *
+ * @param rack empty to read only from leaders
  * @param member null without a group
  */
 record ConsumerSettings(
         List<String> bootstrap,
         boolean rebootstrap,
         String clientId,
+        String rack,
         @Nullable MemberOptions member,
         boolean autoCommit,
         int autoCommitIntervalMs,
@@ -67,6 +69,7 @@ record ConsumerSettings(
                         ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, values.list(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG)),
                 values.text(ConsumerConfig.METADATA_RECOVERY_STRATEGY_CONFIG).equals(ConsumerConfig.REBOOTSTRAP),
                 name,
+                values.text(ConsumerConfig.CLIENT_RACK_CONFIG),
                 member(values, name, log),
                 autoCommit(values),
                 values.intValue(ConsumerConfig.AUTO_COMMIT_INTERVAL_MS_CONFIG),

@@ -9,7 +9,4 @@ import dev.balsa.proto.v1.FetchedPartition;
  * @param release returns the array to the pool once the batches are consumed; optional, as it is otherwise garbage
  *     collected
  */
-record FetchedBatches(FetchedPartition partition, Runnable release) {
-    /** Placeholder for a partition missing from the response. */
-    static final FetchedBatches NONE = new FetchedBatches(FetchedPartition.getDefaultInstance(), () -> {});
-}
+record FetchedBatches(FetchedPartition partition, Runnable release) {}

@@ -23,8 +23,9 @@ import java.util.List;
  * Parses fetch responses so that batches are copied only once, from network buffers into a pooled array. The generated
  * parser would copy the whole message and then each batch again.
  */
-final class FetchedMarshaller implements MethodDescriptor.Marshaller<List<FetchedBatches>> {
+final class FetchedMarshaller implements MethodDescriptor.Marshaller<FetchResult> {
     private static final int PARTITION = field(FetchResponse.PARTITIONS_FIELD_NUMBER);
+    private static final int SESSION_ID = FetchResponse.SESSION_ID_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
     private static final int TARGET = field(FetchedPartition.TARGET_FIELD_NUMBER);
     private static final int DATA = field(FetchedPartition.DATA_FIELD_NUMBER);
     private static final int ERROR = field(FetchedPartition.ERROR_FIELD_NUMBER);
@@ -36,38 +37,41 @@ final class FetchedMarshaller implements MethodDescriptor.Marshaller<List<Fetche
         this.delegate = delegate;
     }
 
-    /** Returns a Fetch descriptor with its own buffer pool. Responses have one element per requested partition. */
-    static MethodDescriptor<FetchRequest, List<FetchedBatches>> fetch() {
+    /** Returns a Fetch descriptor with its own buffer pool. */
+    static MethodDescriptor<FetchRequest, FetchResult> fetch() {
         MethodDescriptor<FetchRequest, FetchResponse> method = FetchServiceGrpc.getFetchMethod();
         return method.toBuilder(method.getRequestMarshaller(), new FetchedMarshaller(method.getResponseMarshaller()))
                 .build();
     }
 
     @Override
-    public InputStream stream(List<FetchedBatches> value) {
-        FetchResponse.Builder response = FetchResponse.newBuilder();
-        value.forEach(each -> response.addPartitions(each.partition()));
+    public InputStream stream(FetchResult value) {
+        FetchResponse.Builder response = FetchResponse.newBuilder().setSessionId(value.sessionId());
+        value.partitions().forEach(each -> response.addPartitions(each.partition()));
         return delegate.stream(response.build());
     }
 
     @Override
-    public List<FetchedBatches> parse(InputStream stream) {
+    public FetchResult parse(InputStream stream) {
         try {
             // A decompressing stream does not know its length.
             InputStream known =
                     stream instanceof KnownLength ? stream : new ByteArrayInputStream(stream.readAllBytes());
             FieldReader fields = new FieldReader(known, known.available());
             List<FetchedBatches> partitions = new ArrayList<>();
+            int sessionId = 0;
             for (int tag = fields.tag(); tag != 0; tag = fields.tag()) {
                 if (tag == PARTITION) {
                     int outerRemaining = fields.enter();
                     partitions.add(partition(fields));
                     fields.leave(outerRemaining);
+                } else if (tag == SESSION_ID) {
+                    sessionId = fields.varint();
                 } else {
                     fields.skip(tag);
                 }
             }
-            return partitions;
+            return new FetchResult(partitions, sessionId);
         } catch (IOException e) {
             throw Status.INTERNAL
                     .withDescription("malformed fetch response")

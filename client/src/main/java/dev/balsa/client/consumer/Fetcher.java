@@ -5,116 +5,122 @@ import dev.balsa.client.BalsaException;
 import dev.balsa.client.CorruptRecordException;
 import dev.balsa.client.InvalidTopicException;
 import dev.balsa.client.IsolationLevel;
+import dev.balsa.client.consumer.FetchSession.Member;
 import dev.balsa.client.net.BrokerFailure;
-import dev.balsa.client.net.IsolationLevels;
 import dev.balsa.client.net.Leader;
 import dev.balsa.client.net.PartitionMessages;
 import dev.balsa.client.net.Timeouts;
 import dev.balsa.client.net.TopicNames;
+import dev.balsa.client.net.UnaryCalls;
 import dev.balsa.client.net.UnaryCalls.Outcome;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.common.record.InvalidBatchException;
-import dev.balsa.proto.v1.FetchPartition;
-import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchedData;
 import dev.balsa.proto.v1.ListedOffset;
 import dev.balsa.proto.v1.Reason;
-import dev.balsa.proto.v1.RecordFormat;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prefetches records from partition leaders. A broker may have several fetches in flight, but each partition is in at
- * most one. Confined to the application thread.
+ * Prefetches records: chooses the broker for each partition and applies the responses. Each partition is in at most one
+ * {@link FetchSession}. Confined to the application thread.
  */
 final class Fetcher {
     private static final Logger LOG = LoggerFactory.getLogger(Fetcher.class);
 
-    /**
-     * Keeps a response, including overhead, under 4 MiB, which gRPC reads in a single pass. More requests give better
-     * throughput than larger responses.
-     */
-    static final int MAX_RESPONSE_BYTES = (4 << 20) - (64 << 10);
-
-    private static final int MAX_CALLS_PER_BROKER = 5;
-
-    /** The brokers' limit for Fetch and ListOffsets requests. */
-    private static final int MAX_REQUEST_PARTITIONS = 1_000;
-
     /** A response this overdue triggers a metadata refresh, since the leader may have stalled. */
     private static final long SLOW_RESPONSE_MS = 500;
 
-    private final MethodDescriptor<FetchRequest, List<FetchedBatches>> method = FetchedMarshaller.fetch();
+    /** A follower whose response is this overdue is replaced by the leader. */
+    private static final long SLOW_FOLLOWER_MS = 2_000;
+
     private final ConsumerContext context;
     private final OffsetLookups lookups;
     private final Assignment assigned;
     private final OffsetReset reset;
-    private final Set<InFlightFetch> calls = new LinkedHashSet<>();
+    private final Executor inbox;
+    private final FetchSender sender;
 
-    /** Sequence number of the latest fetch to each broker. */
-    private final Map<String, Long> lastFetches = new HashMap<>();
+    /** Overdue requests to followers, for which {@link #leaveFollower} is queued. */
+    private final Set<InFlightFetch> suspected = new HashSet<>();
 
-    private long fetches;
+    private long metadataChanges;
+    private long assignmentChanges;
 
     /** @param reset the policy for out-of-range positions */
-    Fetcher(ConsumerContext context, OffsetLookups lookups, Assignment assigned, OffsetReset reset) {
+    Fetcher(ConsumerContext context, OffsetLookups lookups, Assignment assigned, OffsetReset reset, Executor inbox) {
         this.context = context;
         this.lookups = lookups;
         this.assigned = assigned;
         this.reset = reset;
+        this.inbox = inbox;
+        this.sender = new FetchSender(context, assigned, this::onResponse);
     }
 
     /** Sends due lookups and fetches. Returns the next wakeup time. */
     long step(long nowMs) {
+        if (metadataChanges != context.metadata().changes() || assignmentChanges != assigned.changes()) {
+            metadataChanges = context.metadata().changes();
+            assignmentChanges = assigned.changes();
+            sender.countLeaders();
+            // The metadata may deny access to an idle partition.
+            assigned.all().forEach(assigned::activate);
+        }
         long nextMs = Long.MAX_VALUE;
-        for (AssignedPartition partition : assigned.all()) {
+        for (AssignedPartition partition : assigned.active()) {
             if (bindTopic(partition, nowMs) && partition.isPositionDemanded()) {
                 startLookup(partition);
             }
         }
-        for (InFlightFetch call : List.copyOf(calls)) {
+        for (InFlightFetch call : sender.inFlight()) {
             nextMs = Math.min(nextMs, checkOverdue(call, nowMs));
         }
-        Map<String, List<AssignedPartition>> byLeader = new LinkedHashMap<>();
-        for (AssignedPartition partition : assigned.all()) {
+        Map<FetchRoute, List<AssignedPartition>> due = new LinkedHashMap<>();
+        for (AssignedPartition partition : assigned.active()) {
             BrokerFailure denial =
                     context.metadata().denial(partition.partition().topic());
             if (denial != null) {
                 context.refresher().requestUpdate(nowMs);
                 partition.fail(denial.toException(true));
-                continue;
             }
-            if (partition.topicId().isEmpty()
-                    || !partition.isFetchable(context.settings().partitionMaxBytes())) {
+            boolean fetchable = !partition.topicId().isEmpty()
+                    && partition.isFetchable(context.settings().partitionMaxBytes());
+            FetchSession session = partition.session();
+            if (session != null && !fetchable && !session.isWaiting()) {
+                // A response in flight is kept, or an application that pauses often would never get one.
+                session.remove(partition);
+            }
+            if (session != null || !fetchable) {
                 continue;
             }
             Leader leader = context.metadata().leader(partition.partition());
             if (leader == null) {
                 context.refresher().requestUpdate(nowMs);
             } else if (partition.mayFetchFrom(leader.epoch(), nowMs)) {
-                byLeader.computeIfAbsent(leader.endpoint(), key -> new ArrayList<>())
-                        .add(partition);
+                FetchRoute route = context.settings().rack().isEmpty()
+                        ? new FetchRoute(leader.endpoint(), false)
+                        : partition.replica().route(leader, nowMs);
+                due.computeIfAbsent(route, key -> new ArrayList<>()).add(partition);
             } else {
                 nextMs = Math.min(nextMs, partition.notBeforeMs());
             }
         }
-        // A tight budget allows only one fetch. Serve the least recently used broker first, so that an idle one cannot
-        // starve the rest.
-        byLeader.keySet().stream()
-                .sorted(Comparator.comparingLong(endpoint -> lastFetches.getOrDefault(endpoint, 0L)))
-                .forEach(endpoint -> fetchAll(endpoint, byLeader.getOrDefault(endpoint, List.of()), nowMs));
+        sender.send(due, nowMs);
+        assigned.deactivateIdle();
         return nextMs;
+    }
+
+    /** See {@link FetchSender#close}. */
+    void close(UnaryCalls direct, long timeoutMs) {
+        sender.close(direct, timeoutMs);
     }
 
     /** Gives a manually assigned partition the id of its topic. Returns false while that is unknown. */
@@ -176,144 +182,110 @@ final class Fetcher {
         }
         context.refresher().deprioritize(call.endpoint(), nowMs);
         context.refresher().requestUpdate(nowMs);
-        for (int i = 0; i < call.size(); i++) {
-            AssignedPartition partition = call.partition(i);
-            Leader leader = partition == null ? null : context.metadata().leader(partition.partition());
-            if (partition != null && leader != null && leader.epoch() > call.epoch(i)) {
-                call.detach(partition);
-                partition.call(null);
+        FetchSession session = call.session();
+        boolean hasFollower = false;
+        for (Member member : session.members()) {
+            Leader leader = context.metadata().leader(member.partition().partition());
+            if (member.partition().replica().isFollower()) {
+                hasFollower = true;
+            } else if (leader != null && leader.epoch() > member.leaderEpoch()) {
+                session.remove(member.partition());
             }
         }
-        if (call.isAbandoned()) {
-            calls.remove(call);
+        if (session.isEmpty()) {
+            sender.abandon(call);
+        } else if (hasFollower && call.overdueMs(nowMs) >= SLOW_FOLLOWER_MS && suspected.add(call)) {
+            // The response may be waiting in the inbox for a busy application.
+            inbox.execute(() -> leaveFollower(call));
         }
         return nowMs + SLOW_RESPONSE_MS;
     }
 
-    /** Splits the items for one broker into the fewest requests that it accepts. */
-    static <T> List<List<T>> split(List<T> items) {
-        List<List<T>> parts = new ArrayList<>();
-        for (int from = 0; from < items.size(); from += MAX_REQUEST_PARTITIONS) {
-            parts.add(items.subList(from, Math.min(items.size(), from + MAX_REQUEST_PARTITIONS)));
+    private void leaveFollower(InFlightFetch call) {
+        if (!suspected.remove(call)) {
+            return;
         }
-        return parts;
-    }
-
-    private void fetchAll(String endpoint, List<AssignedPartition> partitions, long nowMs) {
-        for (List<AssignedPartition> part : split(partitions)) {
-            if (fetch(endpoint, part, nowMs) && part.size() < partitions.size()) {
-                // Partitions that found no free request slot go first next time.
-                part.forEach(assigned::moveToEnd);
+        for (Member member : call.session().members()) {
+            if (member.partition().replica().isFollower()) {
+                member.partition().replica().useLeader(context.clock().nowMs());
+                call.session().remove(member.partition());
             }
         }
     }
 
-    /** Returns false if the broker's request slots or the memory budget are exhausted. */
-    private boolean fetch(String endpoint, List<AssignedPartition> partitions, long nowMs) {
-        int inFlight = (int)
-                calls.stream().filter(call -> call.endpoint().equals(endpoint)).count();
-        int maxBytes = maxResponseBytes();
-        if (inFlight >= MAX_CALLS_PER_BROKER || !fitsBudget(maxBytes)) {
+    private void onResponse(InFlightFetch call, Outcome<FetchResult> outcome) {
+        suspected.remove(call);
+        long nowMs = context.clock().nowMs();
+        if (outcome instanceof Outcome.Success<FetchResult> response) {
+            onResult(call, response.value(), nowMs);
+        } else if (outcome instanceof Outcome.Failed<FetchResult> failed) {
+            BrokerFailure failure = failed.failure();
+            if (failure.isTransport()) {
+                context.refresher().deprioritize(call.endpoint(), nowMs);
+            }
+            // An eviction says nothing about the partitions, so the full request follows at once.
+            if (failure.reason() != Reason.REASON_FETCH_SESSION_NOT_FOUND || !call.isIncremental()) {
+                call.session().members().forEach(member -> onFailure(call.session(), member, failure, nowMs));
+            }
+            call.session().end();
+        }
+    }
+
+    private void onResult(InFlightFetch call, FetchResult result, long nowMs) {
+        FetchSession session = call.session();
+        long sizeBytes = 0;
+        boolean advanced = false;
+        for (FetchedBatches fetched : result.partitions()) {
+            sizeBytes += fetched.partition().getSerializedSize();
+            Member member =
+                    session.find(PartitionMessages.fromProto(fetched.partition().getTarget()), call.sequence());
+            FetchedData data = fetched.partition().getData();
+            if (member == null) {
+                fetched.release().run();
+            } else if (!fetched.partition().hasData()) {
+                BrokerFailure failure = fetched.partition().hasError()
+                        ? BrokerFailure.of(fetched.partition().getError())
+                        : BrokerFailure.ofClient(Status.Code.INTERNAL, "the broker's response contains no result");
+                onFailure(session, member, failure, nowMs);
+            } else if (data.hasPreferredReadReplica()) {
+                onRedirect(session, member.partition(), data.getPreferredReadReplica(), nowMs);
+            } else {
+                advanced |= onData(session, member, fetched, nowMs);
+            }
+        }
+        session.onResponse(call.sequence(), result.sessionId(), advanced);
+        context.metrics().recordFetch(sizeBytes, call.elapsedMs(nowMs));
+    }
+
+    private void onRedirect(FetchSession session, AssignedPartition partition, int brokerId, long nowMs) {
+        session.remove(partition);
+        String endpoint = context.metadata().endpoint(brokerId);
+        if (endpoint.isEmpty() || endpoint.equals(session.route().endpoint())) {
+            context.refresher().requestUpdate(nowMs);
+            partition.replica().useLeader(nowMs);
+        } else {
+            partition.replica().useFollower(endpoint, nowMs);
+        }
+    }
+
+    /** Returns whether the fetch offset has advanced. */
+    private boolean onData(FetchSession session, Member member, FetchedBatches fetched, long nowMs) {
+        AssignedPartition partition = member.partition();
+        FetchedData data = fetched.partition().getData();
+        if (session.route().byRack() && data.getLeaderEpoch() > member.leaderEpoch()) {
+            // A former leader serves this request without an error, even from another rack.
+            context.refresher().requestUpdate(nowMs);
+        }
+        long offset = partition.nextFetchOffset();
+        buffer(partition, data, fetched.release());
+        if (partition.nextFetchOffset() == offset) {
             return false;
         }
-        // Shorten each additional long poll, so that idle partitions cannot occupy every request slot.
-        int maxWaitMs = context.settings().fetchMaxWaitMs() >> inFlight;
-        FetchRequest.Builder request = FetchRequest.newBuilder()
-                .setMaxWaitMs(maxWaitMs)
-                .setMinBytes(Math.min(maxBytes, context.settings().fetchMinBytes()))
-                .setMaxBytes(maxBytes)
-                .setFormat(RecordFormat.RECORD_FORMAT_ENCODED)
-                .setIsolationLevel(IsolationLevels.toProto(context.settings().isolation()))
-                .setNoForward(true)
-                .setClusterId(context.cluster().id());
-        List<Integer> epochs = new ArrayList<>();
-        for (AssignedPartition partition : partitions) {
-            Leader leader = context.metadata().leader(partition.partition());
-            epochs.add(leader == null ? 0 : leader.epoch());
-            request.addPartitions(FetchPartition.newBuilder()
-                    .setTarget(PartitionMessages.toProto(partition.partition()))
-                    .setTopicId(partition.topicId())
-                    .setOffset(partition.nextFetchOffset())
-                    .setMaxBytes(Math.min(maxBytes, context.settings().partitionMaxBytes())));
-        }
-        InFlightFetch call = new InFlightFetch(endpoint, nowMs, maxWaitMs, maxBytes, partitions, epochs);
-        calls.add(call);
-        lastFetches.put(endpoint, ++fetches);
-        context.calls()
-                .start(
-                        endpoint,
-                        method,
-                        request.build(),
-                        maxWaitMs + context.settings().requestTimeoutMs(),
-                        outcome -> onResponse(call, outcome));
+        session.remove(partition);
         return true;
     }
 
-    /** Splits the budget among leaders, so that a long poll to an idle one does not block the others. */
-    private int maxResponseBytes() {
-        long leaders = assigned.all().stream()
-                .map(partition -> context.metadata().leader(partition.partition()))
-                .filter(Objects::nonNull)
-                .map(Leader::endpoint)
-                .distinct()
-                .count();
-        long shareBytes = context.settings().fetchMaxBytes() / Math.max(1, leaders);
-        return (int) Math.max(1, Math.min(MAX_RESPONSE_BYTES, shareBytes));
-    }
-
-    /** Always allows one fetch if nothing is buffered or in flight, so that a small budget still makes progress. */
-    private boolean fitsBudget(int maxBytes) {
-        long usedBytes = calls.stream().mapToLong(InFlightFetch::maxBytes).sum();
-        for (AssignedPartition partition : assigned.all()) {
-            // Paused partitions may hold their buffers indefinitely, so they do not count.
-            usedBytes += partition.isReadable() ? partition.cursor().bufferedBytes() : 0;
-        }
-        return usedBytes == 0 || usedBytes + maxBytes <= context.settings().fetchMaxBytes();
-    }
-
-    private void onResponse(InFlightFetch call, Outcome<List<FetchedBatches>> outcome) {
-        calls.remove(call);
-        long nowMs = context.clock().nowMs();
-        if (outcome instanceof Outcome.Success<List<FetchedBatches>> response) {
-            long sizeBytes = response.value().stream()
-                    .mapToLong(fetched -> fetched.partition().getSerializedSize())
-                    .sum();
-            context.metrics().recordFetch(sizeBytes, call.elapsedMs(nowMs));
-        }
-        if (outcome instanceof Outcome.Failed<List<FetchedBatches>> failed
-                && failed.failure().isTransport()) {
-            context.refresher().deprioritize(call.endpoint(), nowMs);
-        }
-        for (int i = 0; i < call.size(); i++) {
-            AssignedPartition partition = call.partition(i);
-            if (partition == null) {
-                continue;
-            }
-            partition.call(null);
-            if (outcome instanceof Outcome.Success<List<FetchedBatches>> response) {
-                List<FetchedBatches> fetched = response.value();
-                onFetched(partition, i < fetched.size() ? fetched.get(i) : FetchedBatches.NONE, call.epoch(i), nowMs);
-            } else if (outcome instanceof Outcome.Failed<List<FetchedBatches>> failed) {
-                onFailure(partition, failed.failure(), call.epoch(i), nowMs);
-            }
-        }
-    }
-
-    private void onFetched(AssignedPartition partition, FetchedBatches fetched, int epoch, long nowMs) {
-        switch (fetched.partition().getOutcomeCase()) {
-            case DATA -> onFetched(partition, fetched.partition().getData(), fetched.release());
-            case ERROR ->
-                onFailure(partition, BrokerFailure.of(fetched.partition().getError()), epoch, nowMs);
-            case OUTCOME_NOT_SET ->
-                onFailure(
-                        partition,
-                        BrokerFailure.ofClient(Status.Code.INTERNAL, "the broker's response contains no result"),
-                        epoch,
-                        nowMs);
-        }
-    }
-
-    private void onFetched(AssignedPartition partition, FetchedData data, Runnable release) {
+    private void buffer(AssignedPartition partition, FetchedData data, Runnable release) {
         partition.confirmTopic();
         try {
             for (ByteString encoded : data.getEncodedBatchesList()) {
@@ -333,7 +305,16 @@ final class Fetcher {
         }
     }
 
-    private void onFailure(AssignedPartition partition, BrokerFailure failure, int epoch, long nowMs) {
+    private void onFailure(FetchSession session, Member member, BrokerFailure failure, long nowMs) {
+        AssignedPartition partition = member.partition();
+        int epoch = member.leaderEpoch();
+        session.remove(partition);
+        if (session.route().byRack() && (partition.replica().isFollower() || !failure.isRetriable())) {
+            // Only a leader's error may reset or fail the partition. Older brokers also reject follower reads.
+            partition.replica().useLeader(nowMs);
+            context.refresher().requestUpdate(nowMs);
+            return;
+        }
         if (failure.reason() == Reason.REASON_OFFSET_OUT_OF_RANGE) {
             onOutOfRange(partition, epoch, nowMs);
             return;
@@ -364,10 +345,12 @@ final class Fetcher {
             partition.backOff(nowMs + context.backoff().delayMs(partition.failures() + 1), epoch);
             return;
         }
-        LOG.warn(
-                "Fetch offset {} is out of range for {}; applying auto.offset.reset",
-                partition.position(),
-                partition.partition());
+        if (!(reset instanceof OffsetReset.None)) {
+            LOG.warn(
+                    "Fetch offset {} is out of range for {}; applying auto.offset.reset",
+                    partition.position(),
+                    partition.partition());
+        }
         reset(partition, new OffsetOutOfRangeException(Map.of(partition.partition(), partition.position())));
     }
 

@@ -93,7 +93,7 @@ final class FieldReader {
     }
 
     /** Reads a varint and returns its low 32 bits. */
-    private int varint() throws IOException {
+    int varint() throws IOException {
         int value = 0;
         for (int i = 0; i < VARINT_BYTES; i++) {
             int next = remainingBytes == 0 ? -1 : in.read();

@@ -43,7 +43,6 @@ final class KafkaOnlyOptions {
             ignored("reconnect.backoff.max.ms", "retry.backoff.max.ms also applies to reconnects"),
             ignored("send.buffer.bytes", "the operating system sizes its socket buffers itself"),
             ignored("receive.buffer.bytes", "the operating system sizes its socket buffers itself"),
-            ignored("client.rack", "records are always fetched from the leader"),
             ignored("share.", "there are no share groups"),
             ignored("internal.", "it is internal to Kafka"),
             ignored("enable.metrics.push", METRICS),

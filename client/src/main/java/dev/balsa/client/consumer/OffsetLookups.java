@@ -94,7 +94,8 @@ final class OffsetLookups {
                         .add(lookup);
             }
         }
-        byLeader.forEach((endpoint, lookups) -> Fetcher.split(lookups).forEach(part -> send(endpoint, part, nowMs)));
+        byLeader.forEach(
+                (endpoint, lookups) -> FetchSender.split(lookups).forEach(part -> send(endpoint, part, nowMs)));
         return nextMs;
     }
 

@@ -118,7 +118,7 @@ final class Positions {
 
     /** Forgets reported errors that a commit or an append may have resolved. They recur if the cause remains. */
     void retryReported() {
-        for (AssignedPartition partition : assignment.all()) {
+        for (AssignedPartition partition : assignment.active()) {
             BalsaException failure = partition.hasUnreportedFailure() ? null : partition.failure();
             if (failure instanceof NoOffsetForPartitionException
                     && context.settings().member() != null) {

@@ -44,12 +44,17 @@ final class Rebalancer {
     private @Nullable Subscription sent;
     private @Nullable Revocation revocation;
     private @Nullable GroupMember leaving;
+    private @Nullable Scope appliedScope;
     private long handledVersion = -1;
     private boolean revokedAny;
     private boolean inListener;
 
     /** The partitions for which {@code onPartitionsAssigned} has yet to return normally; null if no call is due. */
     private @Nullable Set<TopicPartition> unannounced;
+
+    /** The inputs that decide whether a partition belongs to the subscription. */
+    private record Scope(
+            @Nullable TopicSelection selection, @Nullable Subscription subscription, MembershipView view) {}
 
     /**
      * Waits for a commit: before the listener runs for the partitions, or, with none left, before the acknowledgement.
@@ -165,7 +170,11 @@ final class Rebalancer {
             }
         }
         // Last, because a listener may have changed the subscription.
-        for (AssignedPartition partition : assignment.all()) {
+        Scope scope = new Scope(selection, selection == null ? null : selection.subscription(), view);
+        // Suspended and new partitions are active.
+        Collection<AssignedPartition> affected = scope.equals(appliedScope) ? assignment.active() : assignment.all();
+        appliedScope = scope;
+        for (AssignedPartition partition : affected) {
             partition.suspended(selection != null
                     && (!selection.includes(partition.partition(), view)
                             || (unannounced != null && unannounced.contains(partition.partition()))));

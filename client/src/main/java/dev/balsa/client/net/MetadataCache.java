@@ -36,7 +36,9 @@ public final class MetadataCache implements Cluster {
     private String clusterId = UNKNOWN;
     private Map<String, PartitionError> creationErrors = Map.of();
     private volatile Map<String, PartitionError> topicErrors = Map.of();
+    private Map<Integer, String> endpointsById = Map.of();
     private long responses;
+    private long appliedHints;
     private boolean closed;
 
     /** @param version the highest metadata version at which the topic had this id */
@@ -68,6 +70,7 @@ public final class MetadataCache implements Cluster {
         }
         alive.addAll(others);
         endpoints = List.copyOf(alive);
+        endpointsById = byId;
         Set<TopicPartition> changed = new HashSet<>();
         for (TopicMetadata topic : response.getTopicsList()) {
             updateTopic(topic, response.getMetadataVersion(), byId, changed);
@@ -134,6 +137,7 @@ public final class MetadataCache implements Cluster {
         }
         @Nullable Leader[] leaders = topic.leaders().clone();
         leaders[partition.partition()] = hint;
+        appliedHints++;
         topics.put(partition.topic(), new Topic(topic.metadata(), topic.version(), leaders));
         notifyAll();
         return true;
@@ -191,6 +195,16 @@ public final class MetadataCache implements Cluster {
     /** Returns the known brokers, live ones first. */
     public synchronized List<String> endpoints() {
         return endpoints;
+    }
+
+    /** Returns a broker's address; empty if it is not known. */
+    public synchronized String endpoint(int brokerId) {
+        return endpointsById.getOrDefault(brokerId, UNKNOWN);
+    }
+
+    /** Counts the applied responses and leader hints. */
+    public synchronized long changes() {
+        return responses + appliedHints;
     }
 
     /** Empty until the first response. */

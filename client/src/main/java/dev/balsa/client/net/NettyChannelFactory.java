@@ -3,12 +3,18 @@ package dev.balsa.client.net;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.FrameAlignedAllocator;
 import dev.balsa.common.net.GrpcChannels;
+import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.util.ResourceLeakDetector;
+import io.grpc.stub.MetadataUtils;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Creates TCP channels. */
 public final class NettyChannelFactory implements ChannelFactory {
@@ -51,15 +57,34 @@ public final class NettyChannelFactory implements ChannelFactory {
      */
     private static final String LEAK_DETECTION = "io.grpc.netty.shaded.io.netty.leakDetection.level";
 
+    /** Headers are limited, and brokers ignore the rest. */
+    private static final int MAX_CLIENT_ID_CHARS = 256;
+
+    private final List<ClientInterceptor> interceptors;
     private final int maxInboundMessageBytes;
     private final ChannelSecurity security;
 
     public NettyChannelFactory(int maxInboundMessageBytes, ChannelSecurity security) {
+        this(maxInboundMessageBytes, security, null);
+    }
+
+    /** @param clientId the value of the option {@code client.id}, by which brokers select quotas */
+    public NettyChannelFactory(int maxInboundMessageBytes, ChannelSecurity security, @Nullable Object clientId) {
+        this.interceptors = clientId == null
+                ? List.of()
+                : List.of(sending(clientId.toString().strip()));
         this.security = security;
         this.maxInboundMessageBytes = maxInboundMessageBytes;
         if (System.getProperty(LEAK_DETECTION) == null) {
             ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
         }
+    }
+
+    private static ClientInterceptor sending(String clientId) {
+        String shortened = clientId.substring(0, Math.min(clientId.length(), MAX_CLIENT_ID_CHARS));
+        Metadata headers = new Metadata();
+        headers.put(GrpcChannels.CLIENT_ID, shortened.getBytes(StandardCharsets.UTF_8));
+        return MetadataUtils.newAttachHeadersInterceptor(headers);
     }
 
     @Override
@@ -74,6 +99,7 @@ public final class NettyChannelFactory implements ChannelFactory {
 
     private NettyChannelBuilder builder(String endpoint) {
         return GrpcChannels.builder(endpoint, security)
+                .intercept(interceptors)
                 // gRPC's retries buffer sent messages and are unaware of leaders and sequence numbers.
                 .disableRetry()
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)

@@ -23,10 +23,13 @@ import dev.balsa.client.net.SocketLoop;
 import dev.balsa.client.net.Timeouts;
 import dev.balsa.client.producer.TransactionState.Operation;
 import dev.balsa.client.serialization.Serializer;
+import dev.balsa.common.record.Murmur2;
 import dev.balsa.common.record.RecordBatch;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
@@ -64,6 +67,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
     private final BrokerChannels controlChannels;
     private final Sender sender;
     private final SenderThread thread;
+    private final ConditionalAppends appends;
     /** Null without {@code transactional.id}. */
     private final @Nullable TransactionCalls transactions;
 
@@ -93,7 +97,8 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
                 validateBootstrap(ProducerConfig.TABLE.read(options)),
                 keySerializer,
                 valueSerializer,
-                new NettyChannelFactory(MAX_INBOUND_BYTES, ClientSecurity.of(options)),
+                new NettyChannelFactory(
+                        MAX_INBOUND_BYTES, ClientSecurity.of(options), options.get(ProducerConfig.CLIENT_ID_CONFIG)),
                 ClientClock.SYSTEM,
                 new Random());
     }
@@ -143,6 +148,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
         this.transactions = sender.newTransactionCalls();
         this.thread = new SenderThread(name + "-sender", sender, inbox, sockets, clock, this::onSenderStopped);
         this.topics = new TopicLookup(sender, metadata, clock, metrics, settings.maxBlockMs());
+        this.appends = new ConditionalAppends(settings, sender, metadata, controlChannels, clock, random);
         accumulator.completedBy(thread.thread());
         thread.start();
     }
@@ -152,6 +158,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
         metadata.close();
         dataChannels.close();
         controlChannels.close();
+        appends.close();
     }
 
     private long load(String topic, int partition) {
@@ -170,15 +177,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
         requireOpen();
         long transaction = transactions == null ? 0 : transactions.state().requireWritable("send");
         String topic = record.topic();
-        byte[] key = plugins.serializeKey(record);
-        byte[] value = plugins.serializeValue(record);
-        Long timestampMs = record.timestamp();
-        OutgoingRecord outgoing = new OutgoingRecord(
-                timestampMs == null ? clock.wallMs() : timestampMs,
-                key,
-                value,
-                record.headers().toList(),
-                callback);
+        OutgoingRecord outgoing = serialize(record, callback);
         Integer requested = record.partition();
         int partition = requested == null ? RecordMetadata.UNKNOWN_PARTITION : requested;
         try {
@@ -197,7 +196,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
             reserve(outgoing, waitedMs);
             return transactions == null
                     ? accumulator.append(topic, partition, outgoing)
-                    : append(transactions.state(), transaction, topic, partition, outgoing);
+                    : accumulate(transactions.state(), transaction, topic, partition, outgoing);
         } catch (InterruptedException e) {
             throw new InterruptedClientException("interrupted while waiting to send to " + topic, e);
         } catch (BalsaException e) {
@@ -209,6 +208,47 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
             }
             return DeliveryFuture.rejected(RecordMetadata.ofFailure(topic, partition), e, callback);
         }
+    }
+
+    @Override
+    public long append(String topic, int partition, List<ProducerRecord<K, V>> records, long expectedEndOffset) {
+        requireOpen();
+        if (transactions != null || thread.isCurrent()) {
+            throw new IllegalStateException("append() is not available in a callback or with transactional.id");
+        }
+        if (records.isEmpty() || partition < 0 || expectedEndOffset < 0) {
+            throw new IllegalArgumentException("an append needs a record, and a partition and offset of at least 0");
+        }
+        TopicPartition target = new TopicPartition(topic, partition);
+        List<OutgoingRecord> outgoing = new ArrayList<>();
+        for (ProducerRecord<K, V> record : records) {
+            if (!record.topic().equals(topic)
+                    || Objects.requireNonNullElse(record.partition(), partition) != partition) {
+                throw new IllegalArgumentException("a record of an append to " + target + " names another partition");
+            }
+            outgoing.add(serialize(record, null));
+        }
+        try {
+            if (metadata.partitionCount(topic) <= partition) {
+                awaitPartition(topic, partition);
+            }
+            return appends.append(target, outgoing, expectedEndOffset);
+        } catch (InterruptedException e) {
+            throw new InterruptedClientException(
+                    "interrupted in an append to " + target + ", which may still succeed", e);
+        }
+    }
+
+    private OutgoingRecord serialize(ProducerRecord<K, V> record, @Nullable Callback callback) {
+        byte[] key = plugins.serializeKey(record);
+        byte[] value = plugins.serializeValue(record);
+        Long timestampMs = record.timestamp();
+        return new OutgoingRecord(
+                timestampMs == null ? clock.wallMs() : timestampMs,
+                key,
+                value,
+                record.headers().toList(),
+                callback);
     }
 
     private int awaitPartition(String topic, int partition) throws InterruptedException {
@@ -232,7 +272,7 @@ public final class BalsaProducer<K, V> implements Producer<K, V> {
                 : sticky.choose(topic, (int) Math.min(Integer.MAX_VALUE, record.reservedBytes()), count);
     }
 
-    private DeliveryFuture append(
+    private DeliveryFuture accumulate(
             TransactionState state, long transaction, String topic, int partition, OutgoingRecord record) {
         try {
             return state.append(transaction, () -> accumulator.append(topic, partition, record));

@@ -65,6 +65,21 @@ public interface Producer<K, V> extends Closeable {
     Future<RecordMetadata> send(ProducerRecord<K, V> record, @Nullable Callback callback);
 
     /**
+     * Writes records as one atomic batch if the partition ends at the expected offset, and blocks until they are
+     * committed. It always uses idempotence and acks=all, retries for up to {@code delivery.timeout.ms}, and is not
+     * ordered with {@link #send}. After an interrupt, the outcome is unknown.
+     *
+     * @param records at least one, for this topic and no other partition; together at most {@code max.request.size}
+     * @param expectedEndOffset the offset that the first record must get; 0 for a new partition
+     * @return the offset after the last of the records
+     * @throws EndOffsetMismatchException if the partition ends elsewhere; nothing was written
+     * @throws BalsaException on any other failure, such as a topic that was recreated since this producer's first
+     *     append. Unless {@link BalsaException#definitelyNotWritten}, the batch may still get the expected offset.
+     * @throws IllegalStateException after {@link #close}, in a callback, or with {@code transactional.id}
+     */
+    long append(String topic, int partition, List<ProducerRecord<K, V>> records, long expectedEndOffset);
+
+    /**
      * Fences earlier producers with the same {@code transactional.id} and aborts their open transaction. Call it once,
      * before the first transaction.
      *

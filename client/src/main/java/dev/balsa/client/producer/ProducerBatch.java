@@ -102,7 +102,7 @@ final class ProducerBatch {
         return bytes == null ? null : ByteBuffer.wrap(bytes);
     }
 
-    private static List<BatchRecord.Header> headers(List<Header> headers) {
+    static List<BatchRecord.Header> headers(List<Header> headers) {
         if (headers.isEmpty()) {
             return List.of();
         }

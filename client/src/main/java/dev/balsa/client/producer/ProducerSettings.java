@@ -5,6 +5,7 @@ import dev.balsa.client.config.OptionValues;
 import dev.balsa.client.net.BootstrapServers;
 import dev.balsa.common.compression.CompressionLevels;
 import dev.balsa.common.record.CompressionType;
+import dev.balsa.common.record.RecordBatch;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -46,9 +47,6 @@ record ProducerSettings(
 
     private static final int MAX_TRANSACTIONAL_ID_BYTES = 249;
 
-    /** The largest batch that brokers accept. */
-    private static final int MAX_BATCH_BYTES = 8 << 20;
-
     /** Durations are capped at about 24 days so that deadline arithmetic cannot overflow. */
     private static final long FOREVER_MS = Integer.MAX_VALUE;
 
@@ -59,7 +57,7 @@ record ProducerSettings(
         checkNames(values);
         Acks acks = Acks.ofOption(values.text(ProducerConfig.ACKS_CONFIG));
         String transactionalId = transactionalId(values, acks);
-        int maxRequestBytes = atMost(values, ProducerConfig.MAX_REQUEST_SIZE_CONFIG, MAX_BATCH_BYTES, log);
+        int maxRequestBytes = atMost(values, ProducerConfig.MAX_REQUEST_SIZE_CONFIG, RecordBatch.MAX_BYTES, log);
         return new ProducerSettings(
                 BootstrapServers.checkAll(
                         ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, values.list(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)),

@@ -63,7 +63,7 @@ final class Sender implements SenderContext.Coordination {
     private final Map<String, Integer> awaitedTopics = new ConcurrentHashMap<>();
     private final AtomicReference<@Nullable BrokerFailure> fatalError = new AtomicReference<>();
     private volatile @Nullable BrokerFailure lastFailure;
-    private String clusterId = "";
+    private volatile String clusterId = "";
     private long sweepAtMs;
     private long evictAtMs;
     private long rescanAtMs;

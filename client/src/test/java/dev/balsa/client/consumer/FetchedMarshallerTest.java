@@ -19,7 +19,6 @@ import io.grpc.StatusRuntimeException;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -28,7 +27,7 @@ class FetchedMarshallerTest {
     private static final long SEED = 20_261_221;
     private static final int ROUNDS = 1_000;
 
-    private final MethodDescriptor.Marshaller<List<FetchedBatches>> marshaller =
+    private final MethodDescriptor.Marshaller<FetchResult> marshaller =
             FetchedMarshaller.fetch().getResponseMarshaller();
 
     @Test
@@ -37,7 +36,7 @@ class FetchedMarshallerTest {
         for (int round = 0; round < ROUNDS; round++) {
             FetchResponse response = response(random);
             assertEquals(response, read(response.toByteArray()), "round " + round + " of seed " + SEED);
-            List<FetchedBatches> parsed = marshaller.parse(stream(response));
+            FetchResult parsed = marshaller.parse(stream(response));
             assertEquals(response, toResponse(marshaller.parse(marshaller.stream(parsed))));
         }
     }
@@ -45,9 +44,9 @@ class FetchedMarshallerTest {
     /** Fails when a field is added, which the marshaller would drop silently. */
     @Test
     void everyFieldIsKnown() {
-        assertEquals(1, FetchResponse.getDescriptor().getFields().size());
+        assertEquals(2, FetchResponse.getDescriptor().getFields().size());
         assertEquals(3, FetchedPartition.getDescriptor().getFields().size());
-        assertEquals(7, FetchedData.getDescriptor().getFields().size());
+        assertEquals(8, FetchedData.getDescriptor().getFields().size());
     }
 
     @Test
@@ -87,13 +86,13 @@ class FetchedMarshallerTest {
     void batchesStayValidUntilReleased() {
         Random random = new Random(SEED);
         FetchResponse first = large(random);
-        List<FetchedBatches> kept = marshaller.parse(stream(first));
+        FetchResult kept = marshaller.parse(stream(first));
         FetchResponse second = large(random);
-        List<FetchedBatches> done = marshaller.parse(stream(second));
+        FetchResult done = marshaller.parse(stream(second));
         assertEquals(first, toResponse(kept));
         assertEquals(second, toResponse(done));
 
-        done.forEach(each -> each.release().run());
+        done.partitions().forEach(each -> each.release().run());
         FetchResponse third = large(random);
         assertEquals(third, toResponse(marshaller.parse(stream(third))));
         assertEquals(first, toResponse(kept));
@@ -118,14 +117,14 @@ class FetchedMarshallerTest {
         return FetchServiceGrpc.getFetchMethod().getResponseMarshaller().stream(response);
     }
 
-    private static FetchResponse toResponse(List<FetchedBatches> parsed) {
-        FetchResponse.Builder response = FetchResponse.newBuilder();
-        parsed.forEach(each -> response.addPartitions(each.partition()));
+    private static FetchResponse toResponse(FetchResult parsed) {
+        FetchResponse.Builder response = FetchResponse.newBuilder().setSessionId(parsed.sessionId());
+        parsed.partitions().forEach(each -> response.addPartitions(each.partition()));
         return response.build();
     }
 
     private static FetchResponse response(Random random) {
-        FetchResponse.Builder response = FetchResponse.newBuilder();
+        FetchResponse.Builder response = FetchResponse.newBuilder().setSessionId(random.nextInt());
         for (int i = random.nextInt(5); i >= 0; i--) {
             FetchedPartition.Builder partition = FetchedPartition.newBuilder()
                     .setTarget(TopicPartition.newBuilder()

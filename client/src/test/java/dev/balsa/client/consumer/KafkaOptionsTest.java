@@ -64,6 +64,7 @@ class KafkaOptionsTest {
                         List.of("default", ""),
                         List.of("resolve_canonical_bootstrap_servers_only")),
                 row("client.id", List.of("", "me"), List.of()),
+                row("client.rack", List.of("", "me"), List.of()),
                 new Row("group.id", "", List.of("readers", "a b"), List.of(), List.of("", " ")),
                 new Row(
                         "group.instance.id",
@@ -228,24 +229,36 @@ class KafkaOptionsTest {
     void acceptsKafkaConfigFile() {
         Properties file = new Properties();
         Map.of(
-                        "bootstrap.servers", "localhost:9092",
-                        "group.id", "readers",
-                        "key.deserializer", "org.apache.kafka.common.serialization.LongDeserializer",
-                        "value.deserializer", "org.apache.kafka.common.serialization.ByteArrayDeserializer",
-                        "enable.auto.commit", "false",
-                        "auto.offset.reset", "earliest",
-                        "partition.assignment.strategy", KAFKA + "CooperativeStickyAssignor",
-                        "security.protocol", "PLAINTEXT",
-                        "client.rack", "a")
+                        "bootstrap.servers",
+                        "localhost:9092",
+                        "group.id",
+                        "readers",
+                        "key.deserializer",
+                        "org.apache.kafka.common.serialization.LongDeserializer",
+                        "value.deserializer",
+                        "org.apache.kafka.common.serialization.ByteArrayDeserializer",
+                        "enable.auto.commit",
+                        "false",
+                        "auto.offset.reset",
+                        "earliest",
+                        "partition.assignment.strategy",
+                        KAFKA + "CooperativeStickyAssignor",
+                        "security.protocol",
+                        "PLAINTEXT",
+                        "client.rack",
+                        "a",
+                        "send.buffer.bytes",
+                        "1024")
                 .forEach(file::setProperty);
         OptionValues values = ConsumerConfig.TABLE.read(file);
         assertEquals(1, values.warnings().size(), values.warnings().toString());
-        assertTrue(values.warnings().get(0).contains("client.rack"));
+        assertTrue(values.warnings().get(0).contains("send.buffer.bytes"));
         ConsumerSettings settings =
                 ConsumerSettings.of(values, "consumer-1", LoggerFactory.getLogger(KafkaOptionsTest.class));
         MemberOptions member = settings.member();
         assertEquals("sticky", member == null ? "" : member.assignor());
         assertEquals("consumer-1", settings.clientId());
+        assertEquals("a", settings.rack());
     }
 
     @Test

@@ -5,6 +5,8 @@ import dev.balsa.proto.v1.GetMetadataResponse;
 import dev.balsa.proto.v1.InitProducerRequest;
 import dev.balsa.proto.v1.InitProducerResponse;
 import dev.balsa.proto.v1.MetadataServiceGrpc;
+import dev.balsa.proto.v1.ProduceRequest;
+import dev.balsa.proto.v1.ProduceResponse;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ProduceStreamRequest;
 import dev.balsa.proto.v1.ProduceStreamResponse;
@@ -117,6 +119,11 @@ final class FakeBroker {
         @Override
         public void initProducer(InitProducerRequest request, StreamObserver<InitProducerResponse> observer) {
             respond(observer, cluster.initProducer());
+        }
+
+        @Override
+        public void produce(ProduceRequest request, StreamObserver<ProduceResponse> observer) {
+            respond(observer, cluster.appends().respond(request.getWrites(0)));
         }
 
         @Override

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class FakeCluster implements AutoCloseable {
     private static final AtomicInteger COUNTER = new AtomicInteger();
 
+    private final ScriptedAppends appends = new ScriptedAppends();
     private final String name = "cluster-" + COUNTER.incrementAndGet();
     private final Map<Integer, FakeBroker> brokers = new TreeMap<>();
     private final Map<String, List<FakePartition>> topics = new TreeMap<>();
@@ -34,6 +35,7 @@ public final class FakeCluster implements AutoCloseable {
     private final FakeGroup group = new FakeGroup(this);
     private final FakeTransactions transactions = new FakeTransactions(this);
     private final Map<String, Integer> topicGenerations = new TreeMap<>();
+    private final FakeFetchSessions fetchSessions = new FakeFetchSessions(this);
     private int clusterGeneration;
     private long nextProducerId = 1000;
     private int firstEpoch;
@@ -117,6 +119,10 @@ public final class FakeCluster implements AutoCloseable {
 
     public FakeTransactions transactions() {
         return transactions;
+    }
+
+    public FakeFetchSessions fetchSessions() {
+        return fetchSessions;
     }
 
     public FakeGroup group() {
@@ -258,10 +264,15 @@ public final class FakeCluster implements AutoCloseable {
         firstEpoch = epoch;
     }
 
+    public ScriptedAppends appends() {
+        return appends;
+    }
+
     synchronized InitProducerResponse initProducer() {
         return InitProducerResponse.newBuilder()
                 .setProducerId(nextProducerId++)
                 .setProducerEpoch(firstEpoch)
+                .setSupportsConditionalAppend(appends.isSupported())
                 .build();
     }
 

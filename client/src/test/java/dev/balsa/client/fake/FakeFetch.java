@@ -6,6 +6,7 @@ import dev.balsa.common.record.BatchRecord;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordReader;
+import dev.balsa.proto.v1.FetchConsistency;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchResponse;
@@ -21,9 +22,10 @@ import dev.balsa.proto.v1.Reason;
 import dev.balsa.proto.v1.TopicPartition;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
-/** A fake fetch service. Long polls recheck the log every few milliseconds. */
+/** A fake fetch service. Long polls recheck the log every few milliseconds. A broker's rack is its id. */
 final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
     private static final long POLL_INTERVAL_MS = 2;
 
@@ -51,9 +53,16 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
 
     private void fetch(FetchRequest request, long deadlineNanos, StreamObserver<FetchResponse> observer) {
         synchronized (cluster) {
-            FetchResponse response = read(request);
+            FakeFetchSessions.Session session = cluster.fetchSessions().begin(broker.id(), request);
+            if (session == null) {
+                observer.onError(FakeGroupService.rejection(Reason.REASON_FETCH_SESSION_NOT_FOUND, null));
+                return;
+            }
+            Collection<FetchPartition> partitions = session.partitions();
+            FetchResponse response = read(request, partitions);
             while (bytes(response) < Math.max(1, request.getMinBytes())
-                    && !hasError(response)
+                    && !isUrgent(response)
+                    && session.isLatest(request)
                     && System.nanoTime() < deadlineNanos
                     && broker.isRunning()) {
                 try {
@@ -62,14 +71,20 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
                     observer.onError(Status.CANCELLED.asRuntimeException());
                     return;
                 }
-                response = read(request);
+                response = read(request, partitions);
             }
-            broker.respond(observer, response);
+            if (cluster.fetchSessions().takeLoss()) {
+                observer.onError(Status.CANCELLED.asRuntimeException());
+            } else {
+                broker.respond(observer, session.finish(response));
+            }
         }
     }
 
-    private static boolean hasError(FetchResponse response) {
-        return response.getPartitionsList().stream().anyMatch(FetchedPartition::hasError);
+    private static boolean isUrgent(FetchResponse response) {
+        return response.getPartitionsList().stream()
+                .anyMatch(
+                        partition -> partition.hasError() || partition.getData().hasPreferredReadReplica());
     }
 
     private static int bytes(FetchResponse response) {
@@ -79,23 +94,24 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
                 .sum();
     }
 
-    private FetchResponse read(FetchRequest request) {
+    private FetchResponse read(FetchRequest request, Collection<FetchPartition> partitions) {
         FetchResponse.Builder response = FetchResponse.newBuilder();
         int remainingBytes = request.getMaxBytes();
-        for (FetchPartition wanted : request.getPartitionsList()) {
-            FetchedPartition fetched = read(wanted, remainingBytes);
+        for (FetchPartition wanted : partitions) {
+            FetchedPartition fetched = read(request, wanted, remainingBytes);
             remainingBytes -= fetched.getSerializedSize();
             response.addPartitions(fetched);
         }
         return response.build();
     }
 
-    private FetchedPartition read(FetchPartition wanted, int remainingBytes) {
+    private FetchedPartition read(FetchRequest request, FetchPartition wanted, int remainingBytes) {
         FetchedPartition.Builder fetched = FetchedPartition.newBuilder().setTarget(wanted.getTarget());
         FakePartition partition =
                 cluster.find(wanted.getTarget().getTopic(), wanted.getTarget().getPartition());
-        PartitionError error =
-                error(isOtherTopic(wanted.getTarget(), wanted.getTopicId()) ? null : partition, wanted.getOffset());
+        boolean byRack = request.getConsistency() == FetchConsistency.FETCH_CONSISTENCY_FOLLOWER;
+        PartitionError error = error(
+                isOtherTopic(wanted.getTarget(), wanted.getTopicId()) ? null : partition, wanted.getOffset(), byRack);
         if (error != null || partition == null) {
             return fetched.setError(error).build();
         }
@@ -103,6 +119,10 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
                 .setHighWatermark(partition.nextOffset)
                 .setLogStartOffset(partition.logStartOffset)
                 .setLeaderEpoch(partition.epoch);
+        if (byRack && partition.leaderId == broker.id() && Integer.parseInt(request.getRack()) != broker.id()) {
+            return fetched.setData(data.setPreferredReadReplica(Integer.parseInt(request.getRack())))
+                    .build();
+        }
         int bytes = 0;
         for (RecordBatch batch : partition.log()) {
             boolean fits = bytes == 0 || bytes + batch.sizeBytes() <= Math.min(wanted.getMaxBytes(), remainingBytes);
@@ -125,11 +145,11 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
         return partitions > 1_000;
     }
 
-    private @Nullable PartitionError error(@Nullable FakePartition partition, long offset) {
+    private @Nullable PartitionError error(@Nullable FakePartition partition, long offset, boolean byRack) {
         Reason reason = Reason.REASON_UNSPECIFIED;
         if (partition == null) {
             reason = Reason.REASON_UNKNOWN_TOPIC;
-        } else if (partition.leaderId != broker.id()) {
+        } else if (partition.leaderId != broker.id() && !byRack) {
             reason = Reason.REASON_NOT_LEADER;
         } else if (offset >= 0 && (offset < partition.logStartOffset || offset > partition.nextOffset)) {
             reason = Reason.REASON_OFFSET_OUT_OF_RANGE;
@@ -160,7 +180,7 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
                 FakePartition partition = cluster.find(
                         wanted.getTarget().getTopic(), wanted.getTarget().getPartition());
                 PartitionError error =
-                        error(isOtherTopic(wanted.getTarget(), wanted.getTopicId()) ? null : partition, -1);
+                        error(isOtherTopic(wanted.getTarget(), wanted.getTopicId()) ? null : partition, -1, false);
                 if (error != null || partition == null) {
                     listed.setError(error);
                 } else {

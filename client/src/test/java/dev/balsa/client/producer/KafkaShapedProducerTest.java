@@ -124,7 +124,7 @@ class KafkaShapedProducerTest {
                     partitions.stream().map(PartitionInfo::partition).toList());
             assertEquals(new Node(2, "broker2", 9092), partitions.get(1).leader());
             assertEquals(2, partitions.get(1).replicas().length);
-            for (String name : List.of("", ".", "..", "a/b", "__internal", "x".repeat(250))) {
+            for (String name : List.of("", ".", "..", "a/b", "__groups", "x".repeat(250))) {
                 assertThrows(InvalidTopicException.class, () -> producer.partitionsFor(name), name);
             }
             Integer any = null;

@@ -8,6 +8,7 @@ import dev.balsa.client.Node;
 import dev.balsa.client.PartitionInfo;
 import dev.balsa.client.fake.FakeCluster;
 import dev.balsa.client.fake.WriteFault;
+import dev.balsa.common.record.Murmur2;
 import dev.balsa.proto.v1.Reason;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

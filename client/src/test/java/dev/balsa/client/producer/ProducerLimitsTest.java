@@ -296,6 +296,9 @@ class ProducerLimitsTest {
             assertEquals(before, cluster.metadataCalls());
             aheadMs.set(10_000);
             ProducerFixture.get(producer.send(new ProducerRecord<>("other", "three")));
+            // The sender evicts at the end of an iteration, after completing futures. A second response proves that
+            // an iteration which saw the new time has ended.
+            ProducerFixture.get(producer.send(new ProducerRecord<>("other", "four")));
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "three")));
             assertTrue(cluster.metadataCalls() > before);
             assertEquals(3, cluster.values(P0).size());

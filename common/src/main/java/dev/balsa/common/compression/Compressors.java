@@ -1,7 +1,9 @@
 package dev.balsa.common.compression;
 
+import com.github.luben.zstd.RecyclingBufferPool;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdCompressCtx;
+import com.github.luben.zstd.ZstdOutputStreamNoFinalizer;
 import dev.balsa.common.record.CompressionType;
 import dev.balsa.common.record.PayloadCompressor;
 import java.io.IOException;
@@ -24,17 +26,38 @@ public final class Compressors {
 
     private static final int LZ4_UNKNOWN_SIZE = -1;
 
+    private static final int ZSTD_MIN_LOG = 10;
+    private static final int ZSTD_MAX_LOG = 22;
+
     private Compressors() {}
 
     /** Returns a stateless, thread-safe compressor; empty for {@link CompressionType#NONE}. */
     public static Optional<PayloadCompressor> of(CompressionType type, CompressionLevels levels) {
         return switch (type) {
             case NONE -> Optional.empty();
-            case GZIP -> Optional.of(new StreamCompressor(type, out -> new LevelledGzip(out, levels.gzip())));
-            case SNAPPY -> Optional.of(new StreamCompressor(type, SnappyOutputStream::new));
-            case LZ4 -> Optional.of(new StreamCompressor(type, out -> lz4(out, levels.lz4())));
+            case GZIP, SNAPPY, LZ4 -> Optional.of(new StreamCompressor(type, levels));
             case ZSTD -> Optional.of(new ZstdCompressor(levels.zstd()));
         };
+    }
+
+    /** Opens a stream that compresses about {@code expectedBytes}. The caller must close it. */
+    static OutputStream open(CompressionType type, CompressionLevels levels, int expectedBytes, OutputStream out)
+            throws IOException {
+        return switch (type) {
+            case NONE -> out;
+            case GZIP -> new LevelledGzip(out, levels.gzip());
+            case SNAPPY -> new SnappyOutputStream(out);
+            case LZ4 -> lz4(out, levels.lz4());
+            case ZSTD -> zstd(out, levels.zstd(), expectedBytes);
+        };
+    }
+
+    /** Fits the tables to the input. For a stream of unknown size, the high levels take hundreds of MiB. */
+    private static OutputStream zstd(OutputStream out, int level, int expectedBytes) throws IOException {
+        int log = Math.min(
+                ZSTD_MAX_LOG, Math.max(ZSTD_MIN_LOG, Integer.SIZE - Integer.numberOfLeadingZeros(expectedBytes)));
+        var stream = new ZstdOutputStreamNoFinalizer(out, RecyclingBufferPool.INSTANCE, level).setWindowLog(log);
+        return level > CompressionLevels.DEFAULT.zstd() ? stream.setHashLog(log).setChainLog(log) : stream;
     }
 
     private static OutputStream lz4(OutputStream out, int level) throws IOException {
@@ -49,15 +72,10 @@ public final class Compressors {
                 FLG.Bits.BLOCK_INDEPENDENCE);
     }
 
-    @FunctionalInterface
-    private interface StreamWrapper {
-        OutputStream wrap(OutputStream out) throws IOException;
-    }
-
-    private record StreamCompressor(CompressionType type, StreamWrapper wrapper) implements PayloadCompressor {
+    private record StreamCompressor(CompressionType type, CompressionLevels levels) implements PayloadCompressor {
         @Override
         public void compress(byte[] bytes, int start, int lengthBytes, OutputStream out) throws IOException {
-            try (OutputStream compressing = wrapper.wrap(out)) {
+            try (OutputStream compressing = open(type, levels, lengthBytes, out)) {
                 compressing.write(bytes, start, lengthBytes);
             }
         }

@@ -61,8 +61,7 @@ public final class Decompressor implements PayloadDecompressor {
                 : batch.records(this, RecordBatch.MAX_PAYLOAD_BYTES);
     }
 
-    private static PayloadStream open(CompressionType type, ByteBuffer payload, int limitBytes)
-            throws InvalidBatchException {
+    static PayloadStream open(CompressionType type, ByteBuffer payload, int limitBytes) throws InvalidBatchException {
         byte[] compressed = new byte[payload.remaining()];
         payload.get(payload.position(), compressed);
         try {
@@ -78,11 +77,15 @@ public final class Decompressor implements PayloadDecompressor {
         } catch (IOException e) {
             throw corrupt(type, e);
         } catch (LinkageError | SnappyError e) {
-            throw new IllegalStateException(
-                    "cannot load the native " + type.optionName() + " library; set java.io.tmpdir to a writable"
-                            + " directory that is not mounted noexec",
-                    e);
+            throw unavailable(type, e);
         }
+    }
+
+    static IllegalStateException unavailable(CompressionType type, Error cause) {
+        return new IllegalStateException(
+                "cannot load the native " + type.optionName() + " library; set java.io.tmpdir to a writable"
+                        + " directory that is not mounted noexec",
+                cause);
     }
 
     private static InvalidBatchException corrupt(CompressionType type, Exception cause) {

@@ -15,6 +15,10 @@ import java.util.function.Supplier;
 
 /** Creates every outbound gRPC channel, so that transport and credentials are chosen in one place. */
 public final class GrpcChannels {
+    /** The header with the client id that selects quotas, in UTF-8. */
+    public static final Metadata.Key<byte[]> CLIENT_ID =
+            Metadata.Key.of("balsa-client-id-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
     private GrpcChannels() {}
 
     /** Returns a channel builder. The caller adds its own limits, timeouts and threading. */

@@ -51,4 +51,16 @@ public final class BatchStamp {
         copy.putInt(BatchLayout.CRC, RecordBatch.computeChecksum(copy));
         return copy;
     }
+
+    /**
+     * Sets the codec of a batch whose payload was replaced, and recomputes its length and checksum.
+     *
+     * @param batch exactly one batch from 0 to the limit, writable
+     */
+    public static void compression(ByteBuffer batch, CompressionType codec) {
+        int attributes = batch.getShort(BatchLayout.ATTRIBUTES) & ~BatchLayout.COMPRESSION_MASK;
+        batch.putShort(BatchLayout.ATTRIBUTES, (short) (attributes | codec.id()));
+        batch.putInt(BatchLayout.BATCH_LENGTH, batch.limit() - BatchLayout.LENGTH_OVERHEAD);
+        batch.putInt(BatchLayout.CRC, RecordBatch.computeChecksum(batch));
+    }
 }

@@ -17,8 +17,8 @@ public final class RecordBatch {
     /** Maximum decompressed size of a batch's records; a batch that declares more records than fit is rejected. */
     public static final int MAX_PAYLOAD_BYTES = 64 << 20;
 
-    /** Maximum decompressed size of one record, which bounds the memory of a streaming reader. */
-    public static final int MAX_RECORD_BYTES = 16 << 20;
+    /** The largest batch that any broker accepts. */
+    public static final int MAX_BYTES = 64 << 20;
 
     /** The timestamp of a record that has none. */
     public static final long NO_TIMESTAMP = -1;
@@ -298,7 +298,7 @@ public final class RecordBatch {
      * closes the stream.
      *
      * @param stream the decompressed payload
-     * @param window the reader's buffer; a larger record, up to {@link #MAX_RECORD_BYTES}, gets its own
+     * @param window the reader's buffer; a larger record, up to {@link #MAX_PAYLOAD_BYTES}, gets its own
      */
     public RecordReader records(PayloadStream stream, byte[] window) {
         return new RecordReader(this, stream, window);

@@ -21,6 +21,7 @@ public final class RecordReader implements AutoCloseable {
     private ByteBuffer payload;
 
     private int payloadEnd;
+    private int maxRecordBytes = RecordBatch.MAX_PAYLOAD_BYTES;
     private int recordsRead;
     private int lastOffsetDelta = -1;
     private int lastSizeBytes;
@@ -43,6 +44,11 @@ public final class RecordReader implements AutoCloseable {
         this.batch = batch;
         this.stream = stream;
         this.payload = ByteBuffer.wrap(window, 0, 0);
+    }
+
+    /** Bounds the memory of a streaming reader: a larger record fails with {@code PAYLOAD_TOO_LARGE}. */
+    public void limitRecordBytes(int maxBytes) {
+        maxRecordBytes = maxBytes;
     }
 
     /** True until all records that the batch claims have been read. */
@@ -185,13 +191,13 @@ public final class RecordReader implements AutoCloseable {
 
     /** Grows in steps, so that a declared length allocates nothing until the bytes arrive. */
     private void grow(int neededBytes) throws InvalidBatchException {
-        if (neededBytes > RecordBatch.MAX_RECORD_BYTES) {
+        if (neededBytes > maxRecordBytes) {
             throw new InvalidBatchException(
                     Problem.PAYLOAD_TOO_LARGE,
                     "record " + recordsRead + " decompresses to " + neededBytes + " bytes, more than "
-                            + RecordBatch.MAX_RECORD_BYTES);
+                            + maxRecordBytes);
         }
-        int capacity = Math.min(neededBytes, 4 * payload.capacity() + 1);
+        int capacity = neededBytes / 8 <= payload.capacity() ? neededBytes : 4 * payload.capacity() + 1;
         payload = ByteBuffer.allocate(capacity).put(payload.flip());
     }
 

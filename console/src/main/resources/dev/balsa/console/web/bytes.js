@@ -1,4 +1,4 @@
-// Shows and parses record fields. A field is `{ size, bytes }`: its full size and a prefix in Base64.
+// Shows and parses record fields.
 
 /** Control characters other than tab and line breaks mean that the bytes are not meant as text. */
 const BINARY = /[\0-\x08\x0b\x0c\x0e-\x1a\x1c-\x1f]/;
@@ -7,17 +7,21 @@ const HIDDEN = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u200b\u200e\u200f\u202a-\u202
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g;
 const MAX_INDENT = 20;
 
-const fromBase64 = (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+export const ENCODINGS = [
+  ['text', 'Text (UTF-8)'],
+  ['hex', 'Hex'],
+  ['base64', 'Base64'],
+];
+
+export const fromBase64 = (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
 const hexOf = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ');
 
 export const reveal = (text) =>
   text.replace(HIDDEN, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
-/** Returns `{ size, bytes, isTruncated, text }`, where `text` is null for binary data; or null for a null field. */
-export function decode(field) {
-  if (!field) return null;
-  const bytes = fromBase64(field.bytes);
-  const isTruncated = bytes.length < field.size;
+/** Takes the first `bytes` of a field. Returns `{ size, bytes, isTruncated, text }`; `text` is null for binary data. */
+export function decode(bytes, size) {
+  const isTruncated = bytes.length < size;
   let text;
   try {
     // A prefix may end inside a character, which `stream` tolerates.
@@ -25,7 +29,7 @@ export function decode(field) {
   } catch {
     text = null;
   }
-  return { size: field.size, bytes, isTruncated, text: text === null || BINARY.test(text) ? null : text };
+  return { size, bytes, isTruncated, text: text === null || BINARY.test(text) ? null : text };
 }
 
 export const preview = ({ bytes, text, isTruncated }) =>

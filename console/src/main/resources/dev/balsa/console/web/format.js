@@ -42,9 +42,16 @@ export const dateTime = known((ms) => {
   return `${day} ${clock(ms)}.${pad(date.getMilliseconds(), 3)}`;
 });
 
+/** The value of a datetime-local input. */
+export const inputTime = (ms) => dateTime(ms).slice(0, 19).replace(' ', 'T');
+
 export const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** Turns an enum constant into words. */
-export const words = (name) => capitalize(name.toLowerCase().replaceAll('_', ' ').replace('under ', 'under-'));
+/** Removes the name of its type from an enum constant. */
+export const unprefixed = (name) => name.replace(/^[A-Z]+_(STATE|CAUSE)_/, '');
 
-export const partitionName = ({ topic, partition }) => `${topic}-${partition}`;
+/** Turns an enum constant into words. */
+export const words = (name) =>
+  capitalize(unprefixed(name).toLowerCase().replaceAll('_', ' ').replace('under ', 'under-'));
+
+export const partitionName = ({ topic, partition = 0 }) => `${topic}-${partition}`;

@@ -1,12 +1,15 @@
 import { h, mount, redraw } from './dom.js';
 import { capitalize, clock } from './format.js';
 import { cluster } from './live.js';
+import { brokerPage, brokersPage } from './pages/brokers.js';
 import { electionsPage } from './pages/elections.js';
 import { faultsPage } from './pages/faults.js';
 import { groupPage, groupsPage } from './pages/groups.js';
 import { overviewPage } from './pages/overview.js';
 import { partitionsPage } from './pages/partitions.js';
-import { topicPage, topicsPage } from './pages/topics.js';
+import { recordPage } from './pages/record.js';
+import { topicPage } from './pages/topic.js';
+import { topicsPage } from './pages/topics.js';
 import { transactionPage, transactionsPage } from './pages/transactions.js';
 import { setTheme, theme } from './theme.js';
 import { badge, empty, href, notice, segments } from './widgets/basics.js';
@@ -14,13 +17,22 @@ import { badge, empty, href, notice, segments } from './widgets/basics.js';
 // A page is a function of the URL's parameters and of a signal that aborts when the user leaves. It returns its view.
 const SECTIONS = [
   { label: 'Overview', pages: { '': overviewPage }, icon: 'M2 2h5v5H2zM9 2h5v5H9zM2 9h5v5H2zM9 9h5v5H9z' },
-  { label: 'Topics', pages: { topics: topicsPage, topic: topicPage }, icon: 'M2 4h12M2 8h12M2 12h8' },
+  {
+    label: 'Topics',
+    pages: { topics: topicsPage, topic: topicPage, record: recordPage },
+    icon: 'M2 4h12M2 8h12M2 12h8',
+  },
   { label: 'Partitions', pages: { partitions: partitionsPage }, icon: 'M2 3h12v10H2zM6 3v10M10 3v10' },
   { label: 'Groups', pages: { groups: groupsPage, group: groupPage }, icon: 'M1.5 8H6M14 3H9.5L6 8l3.5 5H14M6 8h8' },
   {
     label: 'Transactions',
     pages: { transactions: transactionsPage, transaction: transactionPage },
     icon: 'M2 5h11l-3-3M14 11H3l3 3',
+  },
+  {
+    label: 'Brokers',
+    pages: { brokers: brokersPage, broker: brokerPage },
+    icon: 'M2 2.5h12v4.5H2zM2 9h12v4.5H2zM4.5 4.75h.1M4.5 11.25h.1',
   },
   { label: 'Elections', pages: { elections: electionsPage }, icon: 'M3.5 14V2.5h9L10.5 6l2 3.5h-9' },
   {
@@ -76,7 +88,7 @@ function view() {
         'footer',
         null,
         h('div', { role: 'status' }, status()),
-        cluster.data && h('p', null, `Served by broker ${cluster.data.servedBy}`),
+        cluster.data && h('p', null, `Served by broker ${cluster.data.brokerId}`),
         segments(
           'Theme',
           [

@@ -38,6 +38,7 @@ import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DeleteAclsRequest;
 import org.apache.kafka.common.requests.DeleteAclsResponse;
 import org.apache.kafka.common.requests.DescribeAclsResponse;
+import org.apache.kafka.common.resource.Resource;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourcePatternFilter;
 
@@ -156,6 +157,11 @@ public final class AclHandlers {
     }
 
     private static Acl acl(AclCreation creation) throws FailureException {
+        if (creation.resourceType() == org.apache.kafka.common.resource.ResourceType.CLUSTER.code()
+                && !creation.resourceName().equals(Resource.CLUSTER_NAME)) {
+            throw Failure.of(ErrorReason.INVALID_REQUEST, "the cluster has one name; use " + Resource.CLUSTER_NAME)
+                    .toException();
+        }
         return new Acl(
                 creation.principal(),
                 creation.host(),

@@ -4,7 +4,9 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 
 /** The outcome of one item of an admin request, whose items succeed or fail independently. */
@@ -12,6 +14,10 @@ final class AdminErrors {
     private AdminErrors() {}
 
     static <T> CompletableFuture<ApiError> of(Futures.Start<T> operation) {
+        return of(operation, KafkaErrors::controller);
+    }
+
+    static <T> CompletableFuture<ApiError> of(Futures.Start<T> operation, Function<Failure, Errors> translation) {
         return Futures.attempt(operation).handle((_, thrown) -> {
             if (thrown == null) {
                 return ApiError.NONE;
@@ -20,7 +26,7 @@ final class AdminErrors {
                 return ApiError.fromThrowable(kafka);
             }
             Failure failure = Futures.failure(thrown);
-            return new ApiError(KafkaErrors.controller(failure), failure.message());
+            return new ApiError(translation.apply(failure), failure.message());
         });
     }
 }

@@ -1,49 +1,61 @@
 package dev.balsa.kafka.admin;
 
 import dev.balsa.broker.api.Futures;
-import dev.balsa.broker.api.admin.AdminApi;
-import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.broker.metadata.TopicOption;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
+import dev.balsa.proto.v1.ConfigResourceType;
+import dev.balsa.proto.v1.DescribeConfigsRequest;
+import dev.balsa.proto.v1.OptionEntry;
+import dev.balsa.proto.v1.OptionSource;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
-import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
-import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.ListConfigResourcesRequestData;
+import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 
-/** Describes and changes topic options, and describes the broker options that are their defaults. */
+/** Lists and describes the options of topics, groups, brokers and loggers. */
 public final class ConfigHandlers {
-    /** Kafka's broker options, by the topic option that they are the default of. */
-    private static final Map<String, String> BROKER_OPTIONS = Map.of(
-            "cleanup.policy", "log.cleanup.policy",
-            "max.message.bytes", "message.max.bytes",
-            "message.timestamp.type", "log.message.timestamp.type",
-            "retention.bytes", "log.retention.bytes",
-            "retention.ms", "log.retention.ms",
-            "segment.bytes", "log.segment.bytes",
-            "segment.ms", "log.roll.ms");
+    /** Bounds the heap for one response. A topic has 37 options. */
+    private static final int MAX_RESPONSE_CHARS = 24 << 20;
 
-    private ConfigHandlers() {}
+    private static final List<ConfigResource.Type> TYPES = List.of(
+            ConfigResource.Type.GROUP,
+            ConfigResource.Type.BROKER_LOGGER,
+            ConfigResource.Type.BROKER,
+            ConfigResource.Type.TOPIC);
+
+    private final KafkaRequest request;
+    private final DescribeConfigsRequestData body;
+
+    /** Most options of most topics are equal, so the response shares them. */
+    private final Map<OptionEntry, DescribeConfigsResourceResult> converted = new HashMap<>();
+
+    private long responseChars;
+
+    private ConfigHandlers(KafkaRequest request, DescribeConfigsRequestData body) {
+        this.request = request;
+        this.body = body;
+    }
 
     public static List<ApiHandler<?>> all() {
         return List.of(
@@ -53,159 +65,138 @@ public final class ConfigHandlers {
                                 4,
                                 DescribeConfigsRequestData.class,
                                 ConfigHandlers::describe)
-                        .withNote("Topics, and a broker's defaults for them."),
-                ApiHandler.of(ApiKeys.ALTER_CONFIGS, 0, 2, AlterConfigsRequestData.class, ConfigHandlers::replace)
-                        .withErrors(KafkaErrors::controller)
-                        .withNote("Topics only."),
+                        .withNote("Topics, groups, brokers and loggers; no client metrics."),
+                ApiHandler.of(ApiKeys.ALTER_CONFIGS, 0, 2, AlterConfigsRequestData.class, ConfigAlterations::replace)
+                        .withErrors(KafkaErrors::controller),
                 ApiHandler.of(
                                 ApiKeys.INCREMENTAL_ALTER_CONFIGS,
                                 0,
                                 1,
                                 IncrementalAlterConfigsRequestData.class,
-                                ConfigHandlers::alter)
-                        .withErrors(KafkaErrors::controller)
-                        .withNote("Topics only, and no `APPEND` or `SUBTRACT`."));
+                                ConfigAlterations::alter)
+                        .withErrors(KafkaErrors::controller),
+                ApiHandler.of(
+                        ApiKeys.LIST_CONFIG_RESOURCES,
+                        0,
+                        1,
+                        ListConfigResourcesRequestData.class,
+                        ConfigHandlers::list));
     }
 
-    /**
-     * Reads the controller's metadata, so that a client sees its own changes, or this broker's if there is no
-     * controller.
-     */
+    /** Reads this broker's metadata. Clients see their own changes, because those wait for the live brokers. */
     private static CompletableFuture<DescribeConfigsResponseData> describe(
             KafkaRequest request, DescribeConfigsRequestData body) {
         Futures.Start<DescribeConfigsResponseData> local = () -> Futures.all(body.resources().stream()
-                        // Repeating a topic would otherwise multiply the size of the response.
                         .distinct()
-                        .map(resource -> describe(request, resource))
+                        .map(new ConfigHandlers(request, body)::describeResource)
                         .toList())
                 .thenApply(new DescribeConfigsResponseData()::setResults);
-        return body.resources().stream().allMatch(resource -> resource.resourceType() == ConfigResource.Type.TOPIC.id())
-                ? ControllerRelay.serve(request, body, DescribeConfigsResponseData.class, local)
-                        .exceptionallyCompose(_ -> Futures.attempt(local))
-                : Futures.attempt(local);
+        // Only the controller knows whether a topic was just created through another broker.
+        boolean needsController = body.resources().stream()
+                .allMatch(resource -> resource.resourceType() == ConfigResource.Type.TOPIC.id());
+        return Futures.attempt(local)
+                .thenCompose(response -> needsController
+                                && response.results().stream()
+                                        .anyMatch(result ->
+                                                result.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
+                        ? ControllerRelay.serve(request, body, DescribeConfigsResponseData.class, local)
+                                .exceptionally(_ -> response)
+                        : CompletableFuture.completedFuture(response));
     }
 
-    private static CompletableFuture<DescribeConfigsResult> describe(
-            KafkaRequest request, DescribeConfigsResource resource) {
+    private CompletableFuture<DescribeConfigsResult> describeResource(DescribeConfigsResource resource) {
         var result = new DescribeConfigsResult()
                 .setResourceType(resource.resourceType())
                 .setResourceName(resource.resourceName());
-        List<String> keys = resource.configurationKeys();
-        return AdminErrors.of(() -> entries(request, resource)
-                        .thenAccept(entries -> entries.stream()
-                                .filter(entry -> keys == null || keys.isEmpty() || keys.contains(entry.name()))
-                                .forEach(entry -> result.configs()
-                                        .add(new DescribeConfigsResourceResult()
-                                                .setName(entry.name())
-                                                .setValue(entry.value())
-                                                .setReadOnly(entry.isReadOnly())
-                                                .setConfigSource(entry.source().id())
-                                                .setDocumentation(null)))))
+        return AdminErrors.of(() -> CompletableFuture.completedFuture(result.setConfigs(options(resource))))
                 .thenApply(error -> result.setErrorCode(error.error().code()).setErrorMessage(error.message()));
     }
 
-    private static CompletableFuture<List<TopicConfigs.Entry>> entries(
-            KafkaRequest request, DescribeConfigsResource resource) throws FailureException {
-        AdminApi admin = request.api().admin();
-        if (resource.resourceType() != ConfigResource.Type.BROKER.id()) {
-            checkIsTopic(resource.resourceType());
-            TopicName.check(resource.resourceName());
-            return CompletableFuture.completedFuture(
-                    TopicConfigs.of(admin, admin.describeConfigs(request, resource.resourceName())));
+    private List<DescribeConfigsResourceResult> options(DescribeConfigsResource resource) throws FailureException {
+        if (responseChars > MAX_RESPONSE_CHARS) {
+            throw Errors.INVALID_REQUEST.exception("the response is too large; describe fewer resources at a time");
         }
-        List<TopicConfigs.Entry> entries = new ArrayList<>();
-        // The empty name stands for the dynamic defaults of all brokers, of which there are none.
-        if (!resource.resourceName().isEmpty()) {
-            admin.topicDefaults(request).forEach((option, value) -> {
-                String name = BROKER_OPTIONS.get(option);
-                if (name != null) {
-                    entries.add(new TopicConfigs.Entry(name, value, ConfigSource.DEFAULT_CONFIG, true));
-                }
-            });
-        }
-        return CompletableFuture.completedFuture(entries);
-    }
-
-    private static void checkIsTopic(byte resourceType) {
-        if (resourceType != ConfigResource.Type.TOPIC.id()) {
-            throw new InvalidRequestException(
-                    "only topics have dynamic options; set broker options in the configuration file");
-        }
-    }
-
-    private static CompletableFuture<AlterConfigsResponseData> replace(
-            KafkaRequest request, AlterConfigsRequestData body) {
-        return ControllerRelay.serve(
-                request,
-                body,
-                AlterConfigsResponseData.class,
-                () -> Futures.all(body.resources().stream()
-                                .map(resource -> AdminErrors.of(() -> replace(request, resource, body.validateOnly()))
-                                        .thenApply(error -> new AlterConfigsResponseData.AlterConfigsResourceResponse()
-                                                .setResourceType(resource.resourceType())
-                                                .setResourceName(resource.resourceName())
-                                                .setErrorCode(error.error().code())
-                                                .setErrorMessage(error.message())))
-                                .toList())
-                        .thenApply(new AlterConfigsResponseData()::setResponses));
-    }
-
-    private static CompletableFuture<TopicImage> replace(
-            KafkaRequest request, AlterConfigsRequestData.AlterConfigsResource resource, boolean validateOnly) {
-        checkIsTopic(resource.resourceType());
-        Map<String, String> set = new HashMap<>();
-        resource.configs().stream()
-                .filter(config -> config.value() != null)
-                .forEach(config -> TopicConfigs.put(set, config.name(), config.value()));
-        List<String> reset =
-                TopicOption.keys().stream().filter(key -> !set.containsKey(key)).toList();
-        return request.api()
-                .admin()
-                .alterTopic(
-                        request, new ControllerCommand.AlterTopic(resource.resourceName(), set, reset, validateOnly));
-    }
-
-    private static CompletableFuture<IncrementalAlterConfigsResponseData> alter(
-            KafkaRequest request, IncrementalAlterConfigsRequestData body) {
-        return ControllerRelay.serve(
-                request,
-                body,
-                IncrementalAlterConfigsResponseData.class,
-                () -> Futures.all(body.resources().stream()
-                                .map(resource -> AdminErrors.of(() -> alter(request, resource, body.validateOnly()))
-                                        .thenApply(error ->
-                                                new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
-                                                        .setResourceType(resource.resourceType())
-                                                        .setResourceName(resource.resourceName())
-                                                        .setErrorCode(
-                                                                error.error().code())
-                                                        .setErrorMessage(error.message())))
-                                .toList())
-                        .thenApply(new IncrementalAlterConfigsResponseData()::setResponses));
-    }
-
-    private static CompletableFuture<TopicImage> alter(
-            KafkaRequest request,
-            IncrementalAlterConfigsRequestData.AlterConfigsResource resource,
-            boolean validateOnly) {
-        checkIsTopic(resource.resourceType());
-        Map<String, String> set = new HashMap<>();
-        List<String> reset = new ArrayList<>();
-        for (IncrementalAlterConfigsRequestData.AlterableConfig config : resource.configs()) {
-            AlterConfigOp.OpType operation = AlterConfigOp.OpType.forId(config.configOperation());
-            if (operation == AlterConfigOp.OpType.SET) {
-                TopicConfigs.put(set, config.name(), config.value());
-            } else if (operation != AlterConfigOp.OpType.DELETE) {
-                throw Errors.INVALID_CONFIG.exception("cannot append to or subtract from "
-                        + TopicName.quoted(config.name()) + "; set the whole value");
-            } else if (TopicOption.of(config.name()).isPresent()) {
-                // MirrorMaker 2 deletes each of Kafka's options that has its default value on the source.
-                reset.add(config.name());
+        Set<String> keys = new HashSet<>(Objects.requireNonNullElse(resource.configurationKeys(), List.of()));
+        var wanted = DescribeConfigsRequest.newBuilder()
+                .setType(type(resource.resourceType()))
+                .setName(resource.resourceName())
+                .build();
+        List<DescribeConfigsResourceResult> options = new ArrayList<>();
+        for (OptionEntry entry :
+                request.api().configs().describe(request, wanted).getOptionsList()) {
+            // Options that the keys exclude count too, since they took as long to describe.
+            responseChars += (entry.getName().length() + entry.getValue().length())
+                            * (body.includeSynonyms() ? 1L + entry.getSynonymsCount() : 1)
+                    + (body.includeDocumentation() ? entry.getDocumentation().length() : 0);
+            if (keys.isEmpty() || keys.contains(entry.getName())) {
+                options.add(converted.computeIfAbsent(entry, this::toKafka));
             }
         }
-        return request.api()
-                .admin()
-                .alterTopic(
-                        request, new ControllerCommand.AlterTopic(resource.resourceName(), set, reset, validateOnly));
+        return options;
+    }
+
+    private DescribeConfigsResourceResult toKafka(OptionEntry entry) {
+        ConfigType type = ConfigType.valueOf(entry.getType());
+        var option = new DescribeConfigsResourceResult()
+                .setName(entry.getName())
+                .setValue(entry.hasValue() ? entry.getValue() : null)
+                .setReadOnly(entry.getReadOnly())
+                .setConfigSource(source(entry.getSource()))
+                .setIsSensitive(type == ConfigType.PASSWORD)
+                .setConfigType(type.id())
+                .setDocumentation(body.includeDocumentation() ? entry.getDocumentation() : null);
+        if (body.includeSynonyms()) {
+            for (OptionEntry.Synonym synonym : entry.getSynonymsList()) {
+                option.synonyms()
+                        .add(new DescribeConfigsSynonym()
+                                .setName(synonym.getName())
+                                .setValue(synonym.getValue())
+                                .setSource(source(synonym.getSource())));
+            }
+        }
+        return option;
+    }
+
+    private static CompletableFuture<ListConfigResourcesResponseData> list(
+            KafkaRequest request, ListConfigResourcesRequestData body) throws FailureException {
+        var response = new ListConfigResourcesResponseData();
+        for (ConfigResource.Type type : TYPES) {
+            List<String> names = request.api().configs().names(request, type(type.id()));
+            // Version 0 lists only subscriptions to client metrics (KIP-1142).
+            if (request.version() > 0
+                    && (body.resourceTypes().isEmpty() || body.resourceTypes().contains(type.id()))) {
+                names.forEach(name -> response.configResources()
+                        .add(new ListConfigResourcesResponseData.ConfigResource()
+                                .setResourceType(type.id())
+                                .setResourceName(name)));
+            }
+        }
+        boolean hasUnknownType = body.resourceTypes().stream()
+                .anyMatch(id -> ConfigResource.Type.forId(id) == ConfigResource.Type.UNKNOWN);
+        return CompletableFuture.completedFuture(
+                hasUnknownType
+                        ? new ListConfigResourcesResponseData().setErrorCode(Errors.UNSUPPORTED_VERSION.code())
+                        : response);
+    }
+
+    static ConfigResourceType type(byte id) {
+        ConfigResource.Type type = ConfigResource.Type.forId(id);
+        return TYPES.contains(type)
+                ? ConfigResourceType.valueOf("CONFIG_RESOURCE_TYPE_" + type)
+                : ConfigResourceType.CONFIG_RESOURCE_TYPE_UNSPECIFIED;
+    }
+
+    static byte source(OptionSource source) {
+        ConfigSource kafka = switch (source) {
+            case OPTION_SOURCE_TOPIC -> ConfigSource.TOPIC_CONFIG;
+            case OPTION_SOURCE_GROUP -> ConfigSource.GROUP_CONFIG;
+            case OPTION_SOURCE_LOGGER -> ConfigSource.DYNAMIC_BROKER_LOGGER_CONFIG;
+            case OPTION_SOURCE_BROKER -> ConfigSource.DYNAMIC_BROKER_CONFIG;
+            case OPTION_SOURCE_CLUSTER -> ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
+            case OPTION_SOURCE_FILE -> ConfigSource.STATIC_BROKER_CONFIG;
+            case OPTION_SOURCE_DEFAULT -> ConfigSource.DEFAULT_CONFIG;
+            case OPTION_SOURCE_UNSPECIFIED, UNRECOGNIZED -> ConfigSource.UNKNOWN;
+        };
+        return kafka.id();
     }
 }

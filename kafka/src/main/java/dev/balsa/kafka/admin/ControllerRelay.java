@@ -5,12 +5,14 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.ApiTable;
 import dev.balsa.kafka.protocol.BoundedReader;
 import dev.balsa.kafka.protocol.KafkaConnection;
+import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -28,16 +30,47 @@ import org.apache.kafka.common.requests.AbstractRequest;
 public final class ControllerRelay {
     public static final String PROTOCOL = "kafka";
 
+    /**
+     * The changes that one request may have in flight: half of the controller's queue. A change that finds it full gets
+     * NOT_CONTROLLER, after which clients repeat the whole request, and report errors for what the first attempt did.
+     */
+    static final int MAX_IN_FLIGHT = 1_000;
+
     private ControllerRelay() {}
 
-    /** Runs {@code local} if this broker is the controller or knows of none, and otherwise relays the request. */
+    /** Serves a request on the active controller. */
+    interface Handler<Q, R> {
+        CompletableFuture<R> handle(KafkaRequest request, Q body) throws FailureException;
+    }
+
+    /** Returns an API from version 0 on, all of whose requests go through {@link #serve}. */
+    static <Q extends ApiMessage, R extends ApiMessage> ApiHandler<Q> api(
+            ApiKeys key, int maxVersion, Class<Q> requestType, Class<R> responseType, Handler<Q, R> handler) {
+        return ApiHandler.of(
+                        key,
+                        0,
+                        maxVersion,
+                        requestType,
+                        (request, body) -> serve(request, body, responseType, () -> handler.handle(request, body)))
+                .withErrors(KafkaErrors::controller);
+    }
+
+    /**
+     * Runs {@code local} if this broker is the active controller, and otherwise relays the request. Waits out an
+     * election, so {@code local} may run again after an attempt that changed nothing.
+     */
     static <R extends ApiMessage> CompletableFuture<R> serve(
+            KafkaRequest request, ApiMessage body, Class<R> responseType, Futures.Start<R> local) {
+        return request.connection().isEmpty()
+                ? Futures.attempt(local)
+                : ControllerRetries.run(request, body, () -> send(request, body, responseType, local));
+    }
+
+    private static <R extends ApiMessage> CompletableFuture<R> send(
             KafkaRequest request, ApiMessage body, Class<R> responseType, Futures.Start<R> local) {
         BrokerApi api = request.api();
         int controllerId = api.metadata().controllerId();
-        if (request.connection().isEmpty()
-                || controllerId < 0
-                || controllerId == api.identity().brokerId()) {
+        if (controllerId < 0 || controllerId == api.identity().brokerId()) {
             return Futures.attempt(local);
         }
         byte[] encoded = encode(body, request.version());
@@ -47,8 +80,7 @@ public final class ControllerRelay {
                 .put(encoded)
                 .array();
         return api.relay()
-                .forProtocol(PROTOCOL)
-                .send(request, controllerId, payload, request.timeoutNanos())
+                .send(request, controllerId, PROTOCOL, payload, request.timeoutNanos())
                 .thenApply(reply -> {
                     ApiMessage response =
                             ApiKeys.forId(body.apiKey()).messageType.newResponse();
@@ -78,7 +110,7 @@ public final class ControllerRelay {
                         version));
     }
 
-    private static byte[] encode(ApiMessage message, short version) {
+    static byte[] encode(ApiMessage message, short version) {
         var cache = new ObjectSerializationCache();
         ByteBuffer bytes = ByteBuffer.allocate(message.size(cache, version));
         message.write(new ByteBufferAccessor(bytes), cache, version);

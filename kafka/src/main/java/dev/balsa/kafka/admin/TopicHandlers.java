@@ -1,25 +1,34 @@
 package dev.balsa.kafka.admin;
 
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.admin.AdminApi;
 import dev.balsa.broker.controller.ControllerCommand;
-import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.kafka.protocol.ApiHandler;
+import dev.balsa.kafka.protocol.Chunks;
 import dev.balsa.kafka.protocol.KafkaCluster;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
+import dev.balsa.proto.v1.OptionEntry;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
@@ -36,12 +45,13 @@ import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicRe
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResultCollection;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
 import org.jspecify.annotations.Nullable;
 
 /** Creates and deletes topics, and adds partitions. */
 public final class TopicHandlers {
     private static final int DEFAULT = -1;
-    private static final String NO_ASSIGNMENTS = "No manual replica assignments.";
+    private static final String ASSIGNMENTS = "A manual assignment needs a live majority for each partition.";
 
     private TopicHandlers() {}
 
@@ -49,7 +59,7 @@ public final class TopicHandlers {
         return List.of(
                 ApiHandler.of(ApiKeys.CREATE_TOPICS, 2, 7, CreateTopicsRequestData.class, TopicHandlers::create)
                         .withErrors(KafkaErrors::controller)
-                        .withNote(NO_ASSIGNMENTS),
+                        .withNote(ASSIGNMENTS),
                 ApiHandler.of(ApiKeys.DELETE_TOPICS, 1, 6, DeleteTopicsRequestData.class, TopicHandlers::delete)
                         .withErrors(KafkaErrors::controller),
                 ApiHandler.of(
@@ -59,7 +69,7 @@ public final class TopicHandlers {
                                 CreatePartitionsRequestData.class,
                                 TopicHandlers::addPartitions)
                         .withErrors(KafkaErrors::controller)
-                        .withNote(NO_ASSIGNMENTS));
+                        .withNote(ASSIGNMENTS));
     }
 
     private static CompletableFuture<CreateTopicsResponseData> create(
@@ -68,9 +78,10 @@ public final class TopicHandlers {
                         request,
                         body,
                         CreateTopicsResponseData.class,
-                        () -> Futures.all(body.topics().stream()
-                                        .map(topic -> create(request, topic, body.validateOnly()))
-                                        .toList())
+                        () -> oncePerTopic(
+                                        body.topics(),
+                                        CreatableTopic::name,
+                                        (topic, mentions) -> create(request, topic, mentions, body.validateOnly()))
                                 .thenApply(results -> new CreateTopicsResponseData()
                                         .setTopics(new CreatableTopicResultCollection(results))))
                 .thenCompose(response -> Futures.all(response.topics().stream()
@@ -82,51 +93,84 @@ public final class TopicHandlers {
     }
 
     private static CompletableFuture<CreatableTopicResult> create(
-            KafkaRequest request, CreatableTopic topic, boolean validateOnly) {
+            KafkaRequest request, CreatableTopic topic, int mentions, boolean validateOnly) {
         var result = new CreatableTopicResult().setName(topic.name());
         AdminApi admin = request.api().admin();
-        return AdminErrors.of(() -> admin.createTopic(request, command(topic, validateOnly), true)
-                        .thenAccept(created -> {
-                            TopicImage image = created.topic();
-                            result.setTopicId(validateOnly ? Uuid.ZERO_UUID : KafkaCluster.topicId(image))
-                                    .setNumPartitions(image.partitions().size())
-                                    .setReplicationFactor((short) image.replicationFactor());
-                            for (TopicConfigs.Entry entry : TopicConfigs.of(admin, image)) {
-                                result.configs()
-                                        .add(new CreatableTopicConfigs()
-                                                .setName(entry.name())
-                                                .setValue(entry.value())
-                                                .setReadOnly(entry.isReadOnly())
-                                                .setConfigSource(entry.source().id()));
-                            }
-                        }))
+        Futures.Start<Void> creation = () -> {
+            Access access = request.api().access().of(request);
+            return admin.createTopic(request, command(topic, validateOnly), true)
+                    .thenAccept(created -> describe(request, access, created.topic(), result));
+        };
+        return ifUnique(mentions, creation)
                 .thenApply(error -> result.setErrorCode(error.error().code()).setErrorMessage(error.message()));
     }
 
-    private static ControllerCommand.CreateTopic command(CreatableTopic topic, boolean validateOnly) {
-        checkNoAssignments(topic.assignments());
-        if (topic.numPartitions() < 1 && topic.numPartitions() != DEFAULT) {
-            throw Errors.INVALID_PARTITIONS.exception("a topic needs at least 1 partition; use -1 for the default");
+    private static void describe(KafkaRequest request, Access access, TopicImage topic, CreatableTopicResult result) {
+        result.setTopicId(KafkaCluster.topicId(topic))
+                .setNumPartitions(topic.partitions().size())
+                .setReplicationFactor((short) topic.replicationFactor());
+        // The options include the defaults of the brokers (KIP-525).
+        if (!access.allows(AclOperation.DESCRIBE_CONFIGS, Resource.topic(topic.name()))) {
+            result.setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+            return;
         }
-        if (topic.replicationFactor() < 1 && topic.replicationFactor() != DEFAULT) {
-            throw Errors.INVALID_REPLICATION_FACTOR.exception(
-                    "a topic needs at least 1 replica; use -1 for the default");
+        for (OptionEntry entry : request.api().configs().describe(topic)) {
+            result.configs()
+                    .add(new CreatableTopicConfigs()
+                            .setName(entry.getName())
+                            .setValue(entry.getValue())
+                            .setConfigSource(ConfigHandlers.source(entry.getSource())));
         }
-        Map<String, String> configs = new HashMap<>();
-        topic.configs().forEach(config -> TopicConfigs.put(configs, config.name(), config.value()));
-        return new ControllerCommand.CreateTopic(
-                topic.name(),
-                Math.max(0, topic.numPartitions()),
-                Math.max(0, topic.replicationFactor()),
-                configs,
-                validateOnly);
     }
 
-    private static void checkNoAssignments(@Nullable Collection<?> assignments) {
-        if (assignments != null && !assignments.isEmpty()) {
-            throw Errors.INVALID_REPLICA_ASSIGNMENT.exception(
-                    "the controller places new replicas; omit the assignment, and move them with `balsa partition reassign`");
+    private static ControllerCommand.CreateTopic command(CreatableTopic topic, boolean validateOnly) {
+        Map<String, String> configs = new HashMap<>();
+        topic.configs().forEach(config -> configs.put(config.name(), config.value()));
+        if (configs.containsValue(null)) {
+            throw Errors.INVALID_CONFIG.exception("an option has no value; set one or omit the option");
         }
+        return new ControllerCommand.CreateTopic(
+                topic.name(),
+                count(topic.numPartitions()),
+                count(topic.replicationFactor()),
+                configs,
+                validateOnly,
+                assignments(topic));
+    }
+
+    /** Kafka's default is the controller's invalid value, and the other way round. */
+    private static int count(int requested) {
+        return switch (requested) {
+            case DEFAULT -> 0;
+            case 0 -> -1;
+            default -> requested;
+        };
+    }
+
+    /** A repeated or skipped number leaves a partition without replicas, which the controller rejects. */
+    private static List<List<Integer>> assignments(CreatableTopic topic) {
+        Map<Integer, List<Integer>> brokers = new HashMap<>();
+        topic.assignments().forEach(one -> brokers.put(one.partitionIndex(), one.brokerIds()));
+        return IntStream.range(0, topic.assignments().size())
+                .mapToObj(partition -> brokers.getOrDefault(partition, List.of()))
+                .toList();
+    }
+
+    /** @param operation receives the first mention of each topic, and the number of its mentions */
+    static <T, R> CompletableFuture<List<R>> oncePerTopic(
+            Collection<T> topics, Function<T, Object> key, BiFunction<T, Integer, CompletableFuture<R>> operation) {
+        Map<Object, List<T>> mentions =
+                topics.stream().collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()));
+        List<Supplier<CompletableFuture<R>>> operations = new ArrayList<>();
+        mentions.values().forEach(same -> operations.add(() -> operation.apply(same.getFirst(), same.size())));
+        return Chunks.run(operations, ControllerRelay.MAX_IN_FLIGHT);
+    }
+
+    private static <T> CompletableFuture<ApiError> ifUnique(int mentions, Futures.Start<T> operation) {
+        return mentions == 1
+                ? AdminErrors.of(operation)
+                : CompletableFuture.completedFuture(new ApiError(
+                        Errors.INVALID_REQUEST, "the request names this topic more than once; name it once"));
     }
 
     private static CompletableFuture<DeleteTopicsResponseData> delete(
@@ -137,27 +181,42 @@ public final class TopicHandlers {
                 request,
                 body,
                 DeleteTopicsResponseData.class,
-                () -> Futures.all(topics.stream()
-                                .map(topic -> delete(request, topic))
-                                .toList())
+                () -> oncePerTopic(topics, topic -> topic, (topic, mentions) -> delete(request, topic, mentions))
                         .thenApply(results -> new DeleteTopicsResponseData()
                                 .setResponses(new DeletableTopicResultCollection(results))));
     }
 
-    private static CompletableFuture<DeletableTopicResult> delete(KafkaRequest request, DeleteTopicState topic) {
-        return AdminErrors.of(() -> request.api()
-                        .admin()
-                        .deleteTopic(request, name(request, topic))
-                        .thenApply(_ -> true))
-                .thenApply(error -> new DeletableTopicResult()
-                        .setName(topic.name())
-                        .setTopicId(topic.topicId())
-                        .setErrorCode(error.error().code())
-                        // The message of a request by id could reveal the topic's name.
-                        .setErrorMessage(topic.name() == null ? null : error.message()));
+    private static CompletableFuture<DeletableTopicResult> delete(
+            KafkaRequest request, DeleteTopicState topic, int mentions) {
+        TopicImage known = topic.name() == null
+                ? request.cluster().topic(topic.topicId())
+                : request.cluster().topic(topic.name());
+        return ifUnique(
+                        mentions,
+                        () -> request.api()
+                                .admin()
+                                .deleteTopic(request, name(request, topic))
+                                .thenApply(_ -> true))
+                .thenApply(error -> error.isSuccess() && known != null
+                        ? new DeletableTopicResult().setName(known.name()).setTopicId(KafkaCluster.topicId(known))
+                        : new DeletableTopicResult()
+                                .setName(topic.name())
+                                .setTopicId(topic.topicId())
+                                .setErrorCode(ofExisting(topic.name(), error))
+                                // The message of a request by id could reveal the topic's name.
+                                .setErrorMessage(topic.name() == null ? null : error.message()));
+    }
+
+    /** In a request about an existing topic, an illegal name is merely unknown. */
+    private static short ofExisting(@Nullable String topic, ApiError error) {
+        boolean isIllegal = error.is(Errors.INVALID_TOPIC_EXCEPTION) && topic != null && !TopicName.isInternal(topic);
+        return (isIllegal ? Errors.UNKNOWN_TOPIC_OR_PARTITION : error.error()).code();
     }
 
     private static String name(KafkaRequest request, DeleteTopicState topic) {
+        if ((topic.name() == null) == topic.topicId().equals(Uuid.ZERO_UUID)) {
+            throw Errors.INVALID_REQUEST.exception("specify either the name or the id of a topic");
+        }
         if (topic.name() != null) {
             return topic.name();
         }
@@ -174,31 +233,29 @@ public final class TopicHandlers {
                 request,
                 body,
                 CreatePartitionsResponseData.class,
-                () -> Futures.all(body.topics().stream()
-                                .map(topic -> AdminErrors.of(() -> addPartitions(request, topic, body.validateOnly()))
-                                        .thenApply(error -> new CreatePartitionsTopicResult()
-                                                .setName(topic.name())
-                                                .setErrorCode(error.error().code())
-                                                .setErrorMessage(error.message())))
-                                .toList())
+                () -> oncePerTopic(
+                                body.topics(),
+                                CreatePartitionsTopic::name,
+                                (topic, mentions) -> addPartitions(request, topic, mentions, body.validateOnly()))
                         .thenApply(new CreatePartitionsResponseData()::setResults));
     }
 
-    private static CompletableFuture<TopicImage> addPartitions(
-            KafkaRequest request, CreatePartitionsTopic topic, boolean validateOnly) throws FailureException {
-        checkNoAssignments(topic.assignments());
-        AdminApi admin = request.api().admin();
-        if (!validateOnly) {
-            return admin.addPartitions(request, new ControllerCommand.AddPartitions(topic.name(), topic.count()), true);
+    private static CompletableFuture<CreatePartitionsTopicResult> addPartitions(
+            KafkaRequest request, CreatePartitionsTopic topic, int mentions, boolean validateOnly) {
+        List<List<Integer>> assignments = List.of();
+        if (topic.assignments() != null) {
+            // An empty list leaves the first new partition without replicas.
+            assignments = topic.assignments().isEmpty()
+                    ? List.of(List.of())
+                    : topic.assignments().stream()
+                            .map(CreatePartitionsAssignment::brokerIds)
+                            .toList();
         }
-        TopicName.checkForUsers(topic.name());
-        request.api().access().of(request).require(AclOperation.ALTER, Resource.topic(topic.name()));
-        return admin.describeTopic(request, topic.name(), false).thenApply(image -> {
-            if (topic.count() <= image.partitions().size()) {
-                throw Errors.INVALID_PARTITIONS.exception(
-                        "the topic has " + image.partitions().size() + " partitions; specify a larger total");
-            }
-            return image;
-        });
+        var command = new ControllerCommand.AddPartitions(topic.name(), topic.count(), validateOnly, assignments);
+        return ifUnique(mentions, () -> request.api().admin().addPartitions(request, command, true))
+                .thenApply(error -> new CreatePartitionsTopicResult()
+                        .setName(topic.name())
+                        .setErrorCode(ofExisting(topic.name(), error))
+                        .setErrorMessage(error.message()));
     }
 }

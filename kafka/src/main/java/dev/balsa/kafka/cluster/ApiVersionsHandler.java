@@ -6,7 +6,6 @@ import dev.balsa.kafka.protocol.ClientSoftware;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -19,10 +18,6 @@ import org.apache.kafka.common.protocol.Errors;
 /** Tells clients which APIs, versions and features the listener has. */
 public final class ApiVersionsHandler {
     private static final int MAX_VERSION = 5;
-
-    /** Kafka's features that clients act on: KIP-848 groups and KIP-890 transactions. */
-    private static final Map<String, Short> FEATURES =
-            Map.of("group.version", (short) 1, "transaction.version", (short) 2);
 
     private final List<ApiHandler<?>> others;
 
@@ -37,7 +32,7 @@ public final class ApiVersionsHandler {
                         MAX_VERSION,
                         ApiVersionsRequestData.class,
                         new ApiVersionsHandler(others)::handle)
-                .withNote("Reports `transaction.version` 2 and `group.version` 1.");
+                .withNote("Reports `transaction.version` 2, `group.version` 1 and `metadata.version` 4.4-IV2.");
     }
 
     private CompletableFuture<ApiVersionsResponseData> handle(KafkaRequest request, ApiVersionsRequestData body) {
@@ -55,7 +50,7 @@ public final class ApiVersionsHandler {
                     .add(range(api.key(), api.key() == ApiKeys.PRODUCE ? 0 : api.minVersion(), api.maxVersion()));
         }
         response.apiKeys().sort(Comparator.comparingInt(ApiVersion::apiKey));
-        FEATURES.forEach((name, level) -> {
+        KafkaFeatures.LEVELS.forEach((name, level) -> {
             response.supportedFeatures()
                     .add(new SupportedFeatureKey()
                             .setName(name)

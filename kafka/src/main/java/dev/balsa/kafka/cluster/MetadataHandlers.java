@@ -2,6 +2,7 @@ package dev.balsa.kafka.cluster;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.admin.MetadataApi;
+import dev.balsa.broker.api.intercept.InjectedError;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
@@ -13,10 +14,12 @@ import dev.balsa.kafka.protocol.AuthorizedOperations;
 import dev.balsa.kafka.protocol.KafkaCluster;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +29,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.BrokerNotAvailableException;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
@@ -42,14 +46,15 @@ import org.jspecify.annotations.Nullable;
 /** Describes brokers, topics and leaders from this broker's metadata. A leader epoch is the Raft term. */
 public final class MetadataHandlers {
     private static final byte BROKER_ENDPOINTS = 1;
+    private static final byte CONTROLLER_ENDPOINTS = 2;
 
     private MetadataHandlers() {}
 
     public static List<ApiHandler<?>> all() {
         return List.of(
-                ApiHandler.of(ApiKeys.METADATA, 0, 13, MetadataRequestData.class, MetadataHandlers::metadataWithRights)
+                ApiHandler.of(ApiKeys.METADATA, 0, 13, MetadataRequestData.class, MetadataHandlers::serve)
                         .withNote(
-                                "The leader epoch is the Raft term. The in-sync replicas are the voters on live brokers, whatever their lag."),
+                                "The leader epoch is the Raft term. A follower leaves the in-sync replicas after about 5 s of lag."),
                 ApiHandler.of(
                                 ApiKeys.DESCRIBE_CLUSTER,
                                 0,
@@ -58,6 +63,37 @@ public final class MetadataHandlers {
                                 MetadataHandlers::describeCluster)
                         .withNote(
                                 "Broker endpoints only. Every broker relays admin requests to the active controller."));
+    }
+
+    private static CompletableFuture<MetadataResponseData> serve(KafkaRequest request, MetadataRequestData body) {
+        return request.api()
+                .metadata()
+                .serve(
+                        request,
+                        () -> topicNames(body),
+                        () -> metadataWithRights(request, body),
+                        MetadataHandlers::withError);
+    }
+
+    private static List<String> topicNames(MetadataRequestData body) {
+        if (body.topics() == null) {
+            return List.of();
+        }
+        return body.topics().isEmpty()
+                ? List.of("")
+                : body.topics().stream()
+                        .map(topic -> Objects.requireNonNullElse(topic.name(), ""))
+                        .toList();
+    }
+
+    private static MetadataResponseData withError(MetadataResponseData response, InjectedError error) {
+        for (MetadataResponseTopic topic : response.topics()) {
+            Failure failure = topic.name() == null ? null : error.of(topic.name());
+            if (failure != null) {
+                topic.setErrorCode(KafkaErrors.of(failure).code()).partitions().clear();
+            }
+        }
+        return response;
     }
 
     private static CompletableFuture<MetadataResponseData> metadataWithRights(
@@ -96,8 +132,11 @@ public final class MetadataHandlers {
                 throw new InvalidRequestException("a topic has neither a name nor an id");
             }
         }
+        // A lag monitor would read an empty __consumer_offsets and report no lag, instead of failing.
+        List<String> creatable = new ArrayList<>(names);
+        creatable.removeIf(Topic::isInternal);
         CompletableFuture<Map<String, Failure>> created = body.allowAutoTopicCreation()
-                ? request.api().metadata().autoCreate(request, List.copyOf(names))
+                ? request.api().metadata().autoCreate(request, creatable)
                 : CompletableFuture.completedFuture(Map.of());
         return created.thenComposeAsync(
                 failures -> Futures.of(() -> describe(request, names, ids, failures)),
@@ -138,7 +177,7 @@ public final class MetadataHandlers {
         return response;
     }
 
-    private static Errors missing(String name, @Nullable Failure cause) {
+    static Errors missing(String name, @Nullable Failure cause) {
         try {
             TopicName.check(name);
         } catch (FailureException e) {
@@ -158,9 +197,7 @@ public final class MetadataHandlers {
                     .setTopicId(KafkaCluster.topicId(topic))
                     .setIsInternal(TopicName.isInternal(topic.name()));
             for (PartitionImage partition : topic.partitions()) {
-                described
-                        .partitions()
-                        .add(describe(partition, request.api().metadata().leader(partition), nodes.keySet(), live));
+                described.partitions().add(describe(request.api().metadata(), partition, nodes.keySet(), live));
             }
             response.topics().add(described);
         }
@@ -176,9 +213,10 @@ public final class MetadataHandlers {
         return response.setControllerId(controllerId(request, view, nodes.keySet()));
     }
 
-    /** @param live gains the leader, which the controller may not have reported as alive yet */
-    private static MetadataResponsePartition describe(
-            PartitionImage partition, LeaderAddress leader, Set<Integer> listening, Set<Integer> live) {
+    /** @param live gains the in-sync replicas, which the controller may not have reported as alive yet */
+    static MetadataResponsePartition describe(
+            MetadataApi metadata, PartitionImage partition, Set<Integer> listening, Set<Integer> live) {
+        LeaderAddress leader = metadata.leader(partition);
         var described = new MetadataResponsePartition()
                 .setPartitionIndex(partition.partition())
                 .setLeaderEpoch(leader.leaderEpoch());
@@ -188,21 +226,32 @@ public final class MetadataHandlers {
         } else {
             described.setLeaderId(LeaderAddress.UNKNOWN_ID).setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
         }
-        for (int brokerId : partition.currentBrokers()) {
-            described.replicaNodes().add(brokerId);
-            (live.contains(brokerId) ? described.isrNodes() : described.offlineReplicas()).add(brokerId);
-        }
-        return described;
+        List<Integer> inSync = metadata.inSync(partition);
+        live.addAll(inSync);
+        // After a cancelled reassignment, the leader may be on a broker that is no longer assigned.
+        List<Integer> replicas = Stream.concat(partition.allBrokers().stream(), inSync.stream())
+                .distinct()
+                .toList();
+        return described
+                .setReplicaNodes(replicas)
+                .setIsrNodes(inSync)
+                .setOfflineReplicas(
+                        replicas.stream().filter(id -> !live.contains(id)).toList());
     }
 
     private static CompletableFuture<DescribeClusterResponseData> describeCluster(
             KafkaRequest request, DescribeClusterRequestData body) throws FailureException {
         if (body.endpointType() != BROKER_ENDPOINTS) {
-            throw Errors.MISMATCHED_ENDPOINT_TYPE.exception("this listener belongs to a broker; use bootstrap.servers");
+            Errors error = body.endpointType() == CONTROLLER_ENDPOINTS
+                    ? Errors.MISMATCHED_ENDPOINT_TYPE
+                    : Errors.UNSUPPORTED_ENDPOINT_TYPE;
+            throw error.exception("this listener belongs to a broker; use bootstrap.servers");
         }
         MetadataApi.View view = request.api().metadata().describeBrokers(request);
         Map<Integer, Node> nodes = nodes(request, view);
         Set<Integer> live = liveBrokers(view);
+        // The Java client looks up the leaders of DescribeTopicPartitions in this response.
+        nodes.keySet().stream().filter(request.api().metadata()::isConnected).forEach(live::add);
         live.retainAll(nodes.keySet());
         var response = new DescribeClusterResponseData()
                 .setClusterId(request.api().identity().clusterId())
@@ -226,7 +275,7 @@ public final class MetadataHandlers {
         return CompletableFuture.completedFuture(response);
     }
 
-    private static Map<Integer, Node> nodes(KafkaRequest request, MetadataApi.View view) {
+    static Map<Integer, Node> nodes(KafkaRequest request, MetadataApi.View view) {
         Map<Integer, Node> nodes = new TreeMap<>();
         view.brokers()
                 .forEach(broker -> request.cluster()
@@ -235,9 +284,10 @@ public final class MetadataHandlers {
         return nodes;
     }
 
-    private static Set<Integer> liveBrokers(MetadataApi.View view) {
+    /** Kafka unlists a broker as it moves its leaders. Admin clients rely on that when they ask every broker. */
+    static Set<Integer> liveBrokers(MetadataApi.View view) {
         return view.brokers().stream()
-                .filter(MetadataApi.Broker::alive)
+                .filter(broker -> broker.alive() && !broker.hasFailedOver())
                 .map(broker -> broker.registration().id())
                 .collect(Collectors.toCollection(HashSet::new));
     }

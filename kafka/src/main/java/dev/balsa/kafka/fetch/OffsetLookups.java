@@ -6,14 +6,12 @@ import dev.balsa.broker.api.fetch.FetchApi.FoundOffset;
 import dev.balsa.broker.api.fetch.FetchApi.OffsetKind;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.fetch.Isolation;
-import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.Chunks;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.ApiException;
@@ -37,7 +35,6 @@ import org.apache.kafka.common.requests.ListOffsetsRequest;
 public final class OffsetLookups {
     private static final int FIRST_VERSION_WITH_LEADER_EPOCH = 4;
     private static final int MAX_IN_FLIGHT = 1_000;
-    private static final FoundOffset NOT_FOUND = new FoundOffset(-1, Optional.empty());
 
     private OffsetLookups() {}
 
@@ -82,12 +79,10 @@ public final class OffsetLookups {
                                 return false;
                             }
                             result.setOffset(found.offset());
-                            found.match()
-                                    .ifPresent(match -> result.setTimestamp(match.timestampMs())
-                                            .setLeaderEpoch(
-                                                    request.version() >= FIRST_VERSION_WITH_LEADER_EPOCH
-                                                            ? match.leaderEpoch()
-                                                            : -1));
+                            found.match().ifPresent(match -> result.setTimestamp(match.timestampMs()));
+                            if (request.version() >= FIRST_VERSION_WITH_LEADER_EPOCH) {
+                                result.setLeaderEpoch(found.leaderEpoch());
+                            }
                             return true;
                         }));
             }
@@ -146,24 +141,12 @@ public final class OffsetLookups {
                 return query(OffsetKind.LATEST, 0);
             }
             if (timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
-                return query(OffsetKind.TIMESTAMP, 0).thenCompose(first -> newest(first, Long.MAX_VALUE));
+                return query(OffsetKind.MAX_TIMESTAMP, 0);
             }
             // The remaining kinds concern tiered storage.
             boolean isEarliest = timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP
                     || timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP;
-            return query(OffsetKind.EARLIEST, 0).thenApply(found -> isEarliest ? found : NOT_FOUND);
-        }
-
-        /** Finds the first record with the largest timestamp by bisection, in at most 63 lookups. */
-        private CompletableFuture<FoundOffset> newest(FoundOffset best, long upperBoundMs) {
-            long bestMs = best.match().map(TimestampMatch::timestampMs).orElse(upperBoundMs);
-            if (bestMs >= upperBoundMs) {
-                return CompletableFuture.completedFuture(best);
-            }
-            long middleMs = upperBoundMs - (upperBoundMs - bestMs) / 2;
-            return query(OffsetKind.TIMESTAMP, middleMs)
-                    .thenCompose(found ->
-                            found.match().isPresent() ? newest(found, upperBoundMs) : newest(best, middleMs - 1));
+            return query(OffsetKind.EARLIEST, 0).thenApply(found -> isEarliest ? found : FoundOffset.NONE);
         }
 
         private CompletableFuture<FoundOffset> query(OffsetKind kind, long timestampMs) {

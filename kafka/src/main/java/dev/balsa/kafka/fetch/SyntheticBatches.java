@@ -5,15 +5,18 @@ import dev.balsa.broker.partition.fetch.Isolation;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
  * Moves a Kafka consumer past offsets that have no batch, because they were aborted or compacted. A consumer learns its
- * position from batches alone, so without one it would never reach the end of such a partition.
+ * position from batches alone.
  */
 final class SyntheticBatches {
     /** Never issued, so the marker ends no transaction that the consumer tracks. */
@@ -21,16 +24,25 @@ final class SyntheticBatches {
 
     private static final int NONE = -1;
 
+    /** Clients that fetch in older versions have stalled or repeated records on compacted topics. */
+    private static final int FIRST_VERSION_WITH_EMPTY_BATCHES = 11;
+
     private SyntheticBatches() {}
 
-    /** Returns the fetched batches, and one without records if the read has passed further offsets. */
-    static List<ByteBuffer> withPosition(FetchedRecords records, long fromOffset, Isolation isolation) {
+    /** Returns the fetched batches, and one that yields no record if the read has passed further offsets. */
+    static List<ByteBuffer> withPosition(FetchedRecords records, long fromOffset, Isolation isolation, int version) {
         if (records.nextOffset() <= records.endOfBatches(fromOffset)) {
             return records.batches();
         }
         long lastOffset = records.nextOffset() - 1;
+        if (isolation == Isolation.READ_UNCOMMITTED
+                && version < FIRST_VERSION_WITH_EMPTY_BATCHES
+                && records.batches().isEmpty()
+                && fromOffset > 0) {
+            return List.of(passedBatch(fromOffset - 1, lastOffset));
+        }
         List<ByteBuffer> batches = new ArrayList<>(records.batches());
-        // Only a marker ends the read of every client, but old clients that read uncommitted show it as a record.
+        // Every client understands a marker, but old clients that read uncommitted show it as a record.
         batches.add(isolation == Isolation.READ_COMMITTED ? abortMarker(lastOffset) : emptyBatch(lastOffset));
         return batches;
     }
@@ -44,6 +56,17 @@ final class SyntheticBatches {
                         (short) 0,
                         new EndTransactionMarker(ControlRecordType.ABORT, 0))
                 .buffer();
+    }
+
+    /** Looks like a compacted batch whose only record precedes the fetch offset, so every consumer skips it. */
+    private static ByteBuffer passedBatch(long baseOffset, long lastOffset) {
+        ByteBuffer buffer = ByteBuffer.allocate(2 * DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+        try (MemoryRecordsBuilder batch =
+                MemoryRecords.builder(buffer, Compression.NONE, TimestampType.CREATE_TIME, baseOffset)) {
+            batch.append(new SimpleRecord(new byte[0]));
+            batch.overrideLastOffset(baseOffset + Math.min(lastOffset - baseOffset, Integer.MAX_VALUE));
+            return batch.build().buffer();
+        }
     }
 
     private static ByteBuffer emptyBatch(long offset) {

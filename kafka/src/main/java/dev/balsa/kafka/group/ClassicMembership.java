@@ -41,6 +41,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** Serves JoinGroup, SyncGroup, Heartbeat and LeaveGroup. */
 final class ClassicMembership {
     private static final int MEMBER_ID_REQUIRED_VERSION = 4;
+    private static final int NULL_PROTOCOL_VERSION = 7;
     private static final int SKIP_ASSIGNMENT_VERSION = 9;
     private static final int BATCHED_LEAVE_VERSION = 3;
     private static final int MAX_ID_PREFIX = 128;
@@ -80,9 +81,16 @@ final class ClassicMembership {
                         new ClassicJoin(body.groupId(), origin, profile, body.protocolType(), protocols),
                         sizeBytes)
                 .thenApply(joined -> joined.map(group -> joined(request, group, memberId))
-                        .orElseGet(() -> new JoinGroupResponseData()
-                                .setErrorCode(Errors.MEMBER_ID_REQUIRED.code())
-                                .setMemberId(memberId)));
+                        .orElseGet(() -> notJoined(request, Errors.MEMBER_ID_REQUIRED, memberId)))
+                .exceptionally(
+                        thrown -> notJoined(request, KafkaErrors.join(KafkaErrors.failure(thrown)), body.memberId()));
+    }
+
+    private static JoinGroupResponseData notJoined(KafkaRequest request, Errors error, String memberId) {
+        return new JoinGroupResponseData()
+                .setErrorCode(error.code())
+                .setMemberId(memberId)
+                .setProtocolName(request.version() >= NULL_PROTOCOL_VERSION ? null : "");
     }
 
     private static IdOrigin origin(KafkaRequest request, JoinGroupRequestData body) {
@@ -115,7 +123,9 @@ final class ClassicMembership {
         if (classic.phase() == ClassicGroup.Phase.STABLE) {
             // A restarted static leader must not compute an assignment that would be ignored (KIP-814).
             if (request.version() < SKIP_ASSIGNMENT_VERSION) {
-                return response.setLeader("");
+                return response.setLeader(Objects.requireNonNull(group.member(memberId)).replacedIds().stream()
+                        .findFirst()
+                        .orElse(""));
             }
             response.setSkipAssignment(true);
         }

@@ -6,6 +6,7 @@ import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.ClientSoftware;
 import dev.balsa.kafka.protocol.KafkaErrors;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * therefore share. Kafka clients send only what has changed, so one of their heartbeats may take two of Balsa's.
  */
 final class ConsumerMembership {
-    private static final String DEFAULT_ASSIGNOR = "uniform";
+    static final String DEFAULT_ASSIGNOR = "uniform";
 
     /** Kafka clients cannot long poll, so a member asks more often while its partitions change hands. */
     private static final int RECONCILING_INTERVAL_MS = 250;
@@ -55,6 +56,7 @@ final class ConsumerMembership {
 
     static CompletableFuture<ConsumerGroupHeartbeatResponseData> heartbeat(
             KafkaRequest request, ConsumerGroupHeartbeatRequestData body) {
+        validate(body, request.version());
         return new ConsumerMembership(request, body).serve().exceptionally(error -> {
             Failure failure = Futures.failure(error);
             // This is the error that clients expect for a group of another type.
@@ -67,13 +69,41 @@ final class ConsumerMembership {
         });
     }
 
+    private static void validate(ConsumerGroupHeartbeatRequestData body, int version) {
+        boolean isJoin = body.memberEpoch() == 0;
+        require(!body.groupId().isBlank(), "set a group id");
+        require(!body.memberId().isBlank() || (isJoin && version == 0), "set a member id");
+        require(!"".equals(body.instanceId()) && !"".equals(body.rackId()), "send null for no instance id or rack");
+        require(
+                body.memberEpoch() != ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH
+                        || body.instanceId() != null,
+                "send the instance id to leave temporarily");
+        if (isJoin) {
+            require(body.rebalanceTimeoutMs() != -1, "join with a rebalance timeout");
+            require(List.of().equals(body.topicPartitions()), "join with an empty list of partitions");
+            require(
+                    body.subscribedTopicNames() != null || body.subscribedTopicRegex() != null,
+                    "join with topic names or a pattern");
+        }
+    }
+
+    private static void require(boolean condition, String remedy) {
+        if (!condition) {
+            throw Errors.INVALID_REQUEST.exception("the heartbeat is malformed; " + remedy);
+        }
+    }
+
     private CompletableFuture<ConsumerGroupHeartbeatResponseData> serve() {
         int epoch = body.memberEpoch();
         boolean isAway = epoch == ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH;
         if (isAway || epoch == ConsumerGroupHeartbeatRequest.LEAVE_GROUP_MEMBER_EPOCH) {
             return request.api()
                     .groups()
-                    .leave(request, new GroupRequest.Leave(body.groupId(), memberId, 0, isAway, ""), Parts.BYTES)
+                    .leave(
+                            request,
+                            new GroupRequest.Leave(
+                                    body.groupId(), memberId, Parts.orEmpty(body.instanceId()), 0, isAway, ""),
+                            Parts.BYTES)
                     .thenApply(_ -> new ConsumerGroupHeartbeatResponseData()
                             .setMemberId(memberId)
                             .setMemberEpoch(epoch));
@@ -83,10 +113,12 @@ final class ConsumerMembership {
                 .thenApply(this::response);
     }
 
-    /** The topic names and the pattern change independently. */
+    /** The topic names and the pattern change independently. Names that are too long to match are not stored. */
     private Subscription subscription(Subscription current) {
         return new Subscription(
-                Objects.requireNonNullElse(body.subscribedTopicNames(), current.topics()),
+                Objects.requireNonNullElse(body.subscribedTopicNames(), current.topics()).stream()
+                        .filter(name -> name.length() <= TopicName.MAX_LENGTH)
+                        .toList(),
                 Objects.requireNonNullElse(body.subscribedTopicRegex(), current.pattern()));
     }
 

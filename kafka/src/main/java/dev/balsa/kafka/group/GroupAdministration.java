@@ -51,22 +51,35 @@ final class GroupAdministration {
         });
     }
 
-    private static ListedGroup listed(GroupListing listing) {
-        boolean isClassic = !listing.getProtocolType().isEmpty();
-        return new ListedGroup()
-                .setGroupId(listing.getGroup())
-                .setProtocolType(isClassic ? listing.getProtocolType() : ClassicGroup.CONSUMER)
-                .setGroupType((isClassic ? GroupType.CLASSIC : GroupType.CONSUMER)
-                        .toString()
-                        .toLowerCase(Locale.ROOT))
-                .setGroupState(
-                        state(listing.getState(), isClassic ? GroupState.PREPARING_REBALANCE : GroupState.RECONCILING));
+    /** As in Kafka, a group that has never had a member is a classic one without a protocol type. */
+    static boolean isClassic(GroupListing group) {
+        return !group.getProtocolType().isEmpty() || group.getAssignor().isEmpty();
     }
 
-    static String state(dev.balsa.proto.v1.GroupState state, GroupState whileRebalancing) {
-        return switch (state) {
+    static String protocolType(GroupListing group) {
+        return isClassic(group) ? group.getProtocolType() : ClassicGroup.CONSUMER;
+    }
+
+    private static ListedGroup listed(GroupListing group) {
+        GroupType type = isClassic(group) ? GroupType.CLASSIC : GroupType.CONSUMER;
+        return new ListedGroup()
+                .setGroupId(group.getGroup())
+                .setProtocolType(protocolType(group))
+                .setGroupType(type.toString().toLowerCase(Locale.ROOT))
+                .setGroupState(state(group, type));
+    }
+
+    /** Returns the state in the terms of the given type. */
+    static String state(GroupListing group, GroupType type) {
+        GroupState phase = isClassic(group) && !group.getAwaitsAssignment()
+                ? GroupState.PREPARING_REBALANCE
+                : GroupState.COMPLETING_REBALANCE;
+        GroupState whileRebalancing = type == GroupType.CLASSIC ? phase : GroupState.RECONCILING;
+        return switch (group.getState()) {
             case GROUP_STATE_EMPTY -> GroupState.EMPTY.toString();
-            case GROUP_STATE_STABLE -> GroupState.STABLE.toString();
+            case GROUP_STATE_STABLE ->
+                (type == GroupType.CONSUMER && group.getAwayMembers() > 0 ? whileRebalancing : GroupState.STABLE)
+                        .toString();
             case GROUP_STATE_RECONCILING -> whileRebalancing.toString();
             case GROUP_STATE_UNSPECIFIED, UNRECOGNIZED -> GroupState.UNKNOWN.toString();
         };

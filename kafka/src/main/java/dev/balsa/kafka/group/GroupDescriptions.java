@@ -12,9 +12,11 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.AuthorizedOperations;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
+import dev.balsa.proto.v1.GroupListing;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
@@ -24,6 +26,7 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.TopicPa
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
 
 /** Serves DescribeGroups and ConsumerGroupDescribe. */
 final class GroupDescriptions {
@@ -44,7 +47,9 @@ final class GroupDescriptions {
                         (name, failure) -> failedAsClassic(request, name, failure))
                 .thenApply(groups -> {
                     if (body.includeAuthorizedOperations()) {
-                        groups.forEach(group -> group.setAuthorizedOperations(rights.onGroup(group.groupId())));
+                        groups.stream()
+                                .filter(group -> group.errorCode() == Errors.NONE.code())
+                                .forEach(group -> group.setAuthorizedOperations(rights.onGroup(group.groupId())));
                     }
                     return new DescribeGroupsResponseData().setGroups(groups);
                 });
@@ -67,14 +72,13 @@ final class GroupDescriptions {
 
     private static DescribeGroupsResponseData.DescribedGroup asClassic(GroupApi api, Group group) {
         ClassicGroup classic = group.classic();
-        boolean isPreparing = classic != null && classic.phase() == ClassicGroup.Phase.PREPARING;
+        GroupListing listing = api.listing(group);
+        boolean isStable = !group.members().isEmpty() && (classic == null || group.isReconciled());
         var described = new DescribeGroupsResponseData.DescribedGroup()
                 .setGroupId(group.name())
-                .setGroupState(GroupAdministration.state(
-                        GroupApi.state(group),
-                        isPreparing ? GroupState.PREPARING_REBALANCE : GroupState.COMPLETING_REBALANCE))
-                .setProtocolType(classic == null ? ClassicGroup.CONSUMER : classic.protocolType())
-                .setProtocolData(group.members().isEmpty() ? "" : group.assignor());
+                .setGroupState(GroupAdministration.state(listing, GroupType.CLASSIC))
+                .setProtocolType(GroupAdministration.protocolType(listing))
+                .setProtocolData(isStable ? assignor(group) : "");
         for (Member member : group.members().values()) {
             MemberProfile profile = member.profile();
             var entry = new DescribeGroupsResponseData.DescribedGroupMember()
@@ -88,12 +92,12 @@ final class GroupDescriptions {
                         .setMemberAssignment(ConsumerEncoding.assignment(member.assigned().keySet().stream()
                                 .map(key -> new TopicPartition(api.topicName(key.topicId()), key.partition()))
                                 .toList()));
-            } else if (classic.phase() == ClassicGroup.Phase.STABLE) {
-                entry.setMemberMetadata(member.requireClassic()
-                                .metadata(group.assignor())
-                                .toArray())
-                        .setMemberAssignment(
-                                member.requireClassic().assignment().toArray());
+            } else {
+                entry.setMemberAssignment(member.requireClassic().assignment().toArray());
+                if (isStable) {
+                    entry.setMemberMetadata(
+                            member.requireClassic().metadata(group.assignor()).toArray());
+                }
             }
             described.members().add(entry);
         }
@@ -112,7 +116,9 @@ final class GroupDescriptions {
                         (name, failure) -> failed(name, KafkaErrors.coordinator(failure), failure.message()))
                 .thenApply(groups -> {
                     if (body.includeAuthorizedOperations()) {
-                        groups.forEach(group -> group.setAuthorizedOperations(rights.onGroup(group.groupId())));
+                        groups.stream()
+                                .filter(group -> group.errorCode() == Errors.NONE.code())
+                                .forEach(group -> group.setAuthorizedOperations(rights.onGroup(group.groupId())));
                     }
                     return new ConsumerGroupDescribeResponseData().setGroups(groups);
                 });
@@ -123,16 +129,17 @@ final class GroupDescriptions {
     }
 
     private static DescribedGroup describe(GroupApi api, Group group) {
-        if (group.classic() != null) {
+        GroupListing listing = api.listing(group);
+        if (GroupAdministration.isClassic(listing)) {
             return failed(
                     group.name(), Errors.GROUP_ID_NOT_FOUND, "the group uses the classic protocol; use DescribeGroups");
         }
         DescribedGroup described = new DescribedGroup()
                 .setGroupId(group.name())
-                .setGroupState(GroupAdministration.state(GroupApi.state(group), GroupState.RECONCILING))
+                .setGroupState(GroupAdministration.state(listing, GroupType.CONSUMER))
                 .setGroupEpoch(Math.toIntExact(group.epoch()))
                 .setAssignmentEpoch(Math.toIntExact(group.epoch()))
-                .setAssignorName(group.assignor());
+                .setAssignorName(assignor(group));
         for (Member member : group.members().values()) {
             MemberProfile profile = member.profile();
             described
@@ -141,16 +148,26 @@ final class GroupDescriptions {
                             .setMemberId(member.id())
                             .setMemberType(CONSUMER_MEMBER_TYPE)
                             .setInstanceId(Parts.orNull(profile.instanceId()))
-                            .setMemberEpoch(Math.toIntExact(member.epoch()))
+                            .setMemberEpoch(
+                                    member.away()
+                                            ? ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH
+                                            : Math.toIntExact(member.epoch()))
                             .setClientId(profile.clientId())
                             .setClientHost(host(profile))
                             .setSubscribedTopicNames(profile.subscription().topics())
-                            .setSubscribedTopicRegex(
-                                    Parts.orNull(profile.subscription().pattern()))
+                            .setSubscribedTopicRegex(profile.subscription().pattern())
                             .setAssignment(assignment(api, member.assigned().keySet()))
                             .setTargetAssignment(assignment(api, member.target())));
         }
         return described;
+    }
+
+    /** Kafka calls the sticky assignor uniform, and reports that default for an empty group. */
+    private static String assignor(Group group) {
+        return group.classic() == null
+                        && (group.members().isEmpty() || group.assignor().equals("sticky"))
+                ? ConsumerMembership.DEFAULT_ASSIGNOR
+                : group.assignor();
     }
 
     private static Assignment assignment(GroupApi api, Set<PartitionKey> keys) {

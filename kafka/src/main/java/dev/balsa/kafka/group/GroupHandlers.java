@@ -27,7 +27,7 @@ public final class GroupHandlers {
                 ApiHandler.of(ApiKeys.FIND_COORDINATOR, 0, 6, FindCoordinatorRequestData.class, CoordinatorLookup::find)
                         .withNote("Groups and transactional ids."),
                 ApiHandler.of(ApiKeys.JOIN_GROUP, 0, 9, JoinGroupRequestData.class, ClassicMembership::join)
-                        .onCoordinator()
+                        .withErrors(KafkaErrors::join)
                         .withNote("No initial rebalance delay."),
                 ApiHandler.of(ApiKeys.SYNC_GROUP, 0, 5, SyncGroupRequestData.class, ClassicMembership::sync)
                         .withErrors(KafkaErrors::generation),
@@ -43,18 +43,17 @@ public final class GroupHandlers {
                                 ConsumerMembership::heartbeat)
                         .onCoordinator()
                         .withNote("Racks are ignored. A group changes its protocol only while it is empty."),
-                ApiHandler.of(ApiKeys.OFFSET_COMMIT, 2, 9, OffsetCommitRequestData.class, OffsetCommits::commit)
+                ApiHandler.of(ApiKeys.OFFSET_COMMIT, 2, 10, OffsetCommitRequestData.class, OffsetCommits::commit)
                         .onCoordinator()
                         .withNote("The retention time is ignored. A negative offset removes the committed one."),
                 ApiHandler.of(ApiKeys.OFFSET_DELETE, 0, 0, OffsetDeleteRequestData.class, OffsetCommits::delete)
                         .onCoordinator(),
-                ApiHandler.of(ApiKeys.OFFSET_FETCH, 1, 9, OffsetFetchRequestData.class, OffsetFetches::fetch)
+                ApiHandler.of(ApiKeys.OFFSET_FETCH, 1, 10, OffsetFetchRequestData.class, OffsetFetches::fetch)
                         .onCoordinator()
                         .withNote(
-                                "The member id and epoch are ignored. Instead of a retriable error for a consumer's whole group, the connection is closed."),
+                                "The member id and epoch are ignored. A librdkafka consumer may be disconnected, and then repeats the request."),
                 ApiHandler.of(ApiKeys.LIST_GROUPS, 0, 5, ListGroupsRequestData.class, GroupAdministration::list)
-                        .onCoordinator()
-                        .withNote("A classic group is listed as `PreparingRebalance` in both phases of a rebalance."),
+                        .onCoordinator(),
                 ApiHandler.of(ApiKeys.DELETE_GROUPS, 0, 3, DeleteGroupsRequestData.class, GroupAdministration::delete)
                         .onCoordinator(),
                 ApiHandler.of(

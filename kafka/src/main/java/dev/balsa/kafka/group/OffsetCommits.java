@@ -1,6 +1,7 @@
 package dev.balsa.kafka.group;
 
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.coordinator.group.decide.GroupErrors;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.PartitionId;
@@ -8,10 +9,15 @@ import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
@@ -22,16 +28,29 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartition;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** Serves OffsetCommit and OffsetDelete. */
 final class OffsetCommits {
+    private static final int TOPIC_ID_VERSION = 10;
+
+    /** A request has either the name or the id of a topic. */
+    private record Target(String topic, Uuid topicId, int partition) {}
+
     private OffsetCommits() {}
 
     static CompletableFuture<OffsetCommitResponseData> commit(KafkaRequest request, OffsetCommitRequestData body) {
-        List<GroupRequest.Commit.Offset> offsets = new ArrayList<>();
+        boolean hasIds = request.version() >= TOPIC_ID_VERSION;
+        // The last offset of a repeated partition counts.
+        Map<Target, GroupRequest.Commit.Offset> latest = new LinkedHashMap<>();
         for (OffsetCommitRequestData.OffsetCommitRequestTopic topic : body.topics()) {
-            topic.partitions().forEach(partition -> offsets.add(offset(topic.name(), partition)));
+            UUID id = hasIds ? TopicIds.fromKafka(topic.topicId()) : null;
+            topic.partitions()
+                    .forEach(partition -> latest.put(
+                            new Target(topic.name(), topic.topicId(), partition.partitionIndex()),
+                            offset(topic.name(), id, partition)));
         }
+        List<GroupRequest.Commit.Offset> offsets = List.copyOf(latest.values());
         int sizeBytes = Parts.BYTES
                 + offsets.stream()
                         .mapToInt(offset -> Parts.BYTES + offset.metadata().length())
@@ -49,43 +68,57 @@ final class OffsetCommits {
                 .offsets()
                 .commit(request, commit, sizeBytes)
                 .exceptionally(error -> Collections.nCopies(offsets.size(), Optional.of(Futures.failure(error))))
-                .thenApply(failures -> committed(body, failures.iterator()));
+                .thenApply(failures -> {
+                    Map<Target, Errors> errors = new HashMap<>();
+                    Iterator<Optional<Failure>> each = failures.iterator();
+                    for (Target target : latest.keySet()) {
+                        each.next().ifPresent(failure -> errors.put(target, commitError(failure, hasIds)));
+                    }
+                    return committed(body, errors);
+                });
     }
 
     /** Clients take a negative offset for none, and kafkajs commits one to recover from {@code OFFSET_OUT_OF_RANGE}. */
-    private static GroupRequest.Commit.Offset offset(String topic, OffsetCommitRequestPartition partition) {
+    private static GroupRequest.Commit.Offset offset(
+            String topic, @Nullable UUID id, OffsetCommitRequestPartition partition) {
         return partition.committedOffset() < 0
-                ? GroupRequest.Commit.Offset.removal(topic, partition.partitionIndex())
+                ? GroupRequest.Commit.Offset.removal(topic, id, partition.partitionIndex())
                 : new GroupRequest.Commit.Offset(
                         topic,
-                        null,
+                        id,
                         partition.partitionIndex(),
                         partition.committedOffset(),
                         partition.committedLeaderEpoch(),
                         Parts.orEmpty(partition.committedMetadata()));
     }
 
-    private static OffsetCommitResponseData committed(
-            OffsetCommitRequestData body, Iterator<Optional<Failure>> failures) {
+    private static OffsetCommitResponseData committed(OffsetCommitRequestData body, Map<Target, Errors> errors) {
         OffsetCommitResponseData response = new OffsetCommitResponseData();
         for (OffsetCommitRequestData.OffsetCommitRequestTopic topic : body.topics()) {
-            var results = new OffsetCommitResponseTopic().setName(topic.name());
+            var results = new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
             topic.partitions()
                     .forEach(partition -> results.partitions()
                             .add(new OffsetCommitResponsePartition()
                                     .setPartitionIndex(partition.partitionIndex())
-                                    .setErrorCode(failures.next()
-                                            .map(OffsetCommits::commitError)
-                                            .orElse(Errors.NONE)
+                                    .setErrorCode(errors.getOrDefault(
+                                                    new Target(
+                                                            topic.name(), topic.topicId(), partition.partitionIndex()),
+                                                    Errors.NONE)
                                             .code())));
             response.topics().add(results);
         }
         return response;
     }
 
-    private static Errors commitError(Failure failure) {
+    private static Errors commitError(Failure failure, boolean hasIds) {
         return switch (failure.reason()) {
             case FENCED_MEMBER_EPOCH -> Errors.STALE_MEMBER_EPOCH;
+            case UNKNOWN_TOPIC -> hasIds ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            // Only classic consumers expect this error of a commit. The others learn of it from their heartbeat.
+            case FENCED_INSTANCE_ID ->
+                failure.metadata().containsKey(GroupErrors.INSTANCE_ID)
+                        ? Errors.UNKNOWN_MEMBER_ID
+                        : Errors.FENCED_INSTANCE_ID;
             case GROUP_FULL -> Errors.INVALID_COMMIT_OFFSET_SIZE;
             default -> KafkaErrors.coordinator(failure);
         };

@@ -1,6 +1,5 @@
 package dev.balsa.kafka.network;
 
-import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.http.listener.ListenerDependencies;
@@ -30,7 +29,12 @@ import org.slf4j.LoggerFactory;
  */
 final class Connection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
-    private static final int MAX_FRAME_BYTES = 16 << 20;
+    /** What a Produce request may hold beside the largest batch. */
+    private static final int ENVELOPE_BYTES = 1 << 20;
+
+    /** A response that has advanced by this many bytes is not stalled. */
+    private static final int PROGRESS_BYTES = 4 << 20;
+
     private static final int MAX_PIPELINED_REQUESTS = 32;
     private static final int MAX_PIPELINED_BYTES = 4 << 20;
     private static final long RETRY_MS = 20;
@@ -67,8 +71,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 channel, dependencies, new MemoryAccount(dependencies.memory(), shares), this::close);
         login = context.login();
         frames = new FrameReader(() -> new MemoryAccount(dependencies.memory(), shares), login);
-        maxFrameBytes =
-                (int) Math.min(MAX_FRAME_BYTES, dependencies.memory().requests().limitBytes() * 2 / 5);
+        maxFrameBytes = dependencies.memory().maxBatchBytes() + ENVELOPE_BYTES;
     }
 
     @Override
@@ -109,8 +112,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         if (login.hasExpired()) {
             close(TOKEN_EXPIRED);
         } else if (stalledNanos > STALL_TIMEOUT_NANOS
-                && (isScarce(dependencies.memory().requests())
-                        || isScarce(dependencies.memory().responses()))) {
+                && (dependencies.memory().requests().isScarce()
+                        || dependencies.memory().responses().isScarce())) {
             close("it has been stalled or over its quota for 10 s while memory is scarce");
         } else if ((running.isEmpty() && quietNanos > IDLE_TIMEOUT_NANOS)
                 || (login.isPending() && nowNanos - openedNanos > LOGIN_TIMEOUT_NANOS)) {
@@ -132,15 +135,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void abandonThrottledRequests() {
         if (isOverQuota()
                 && (running.element().expectsResponse()
-                        || isScarce(dependencies.memory().requests()))) {
+                        || dependencies.memory().requests().isScarce())) {
             discarding = true;
             running.forEach(Exchange::finish);
             running.clear();
         }
-    }
-
-    private static boolean isScarce(ByteBudget budget) {
-        return budget.usedBytes() > budget.limitBytes() / 3;
     }
 
     private void close(String reason) {
@@ -227,6 +226,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 login.require();
             }
             waiting = null;
+            if (next.key() == ApiKeys.PRODUCE) {
+                context.setClientId(next.clientId());
+            }
             running.add(next);
             runningBytes += next.sizeBytes();
             next.start(this::advance);
@@ -280,8 +282,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 close(TOKEN_EXPIRED);
             }
             if (!disconnected && !discarding) {
+                int bytes = 0;
                 for (ByteBuf chunk : exchange.encode(channel.alloc())) {
+                    bytes += chunk.readableBytes();
                     written = channel.write(chunk);
+                    if (bytes >= PROGRESS_BYTES) {
+                        bytes = 0;
+                        var _ = written.addListener(_ -> lastProgressNanos = System.nanoTime());
+                    }
                 }
             }
         } catch (BrokerNotAvailableException e) {

@@ -1,5 +1,6 @@
 package dev.balsa.kafka.network;
 
+import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.security.BrokerTls;
@@ -28,6 +29,7 @@ final class ConnectionContext implements KafkaConnection {
     private final ConnectionLogin login;
     private final Cancellation cancellation = new Cancellation();
     private final Map<Class<?>, Object> states = new HashMap<>();
+    private volatile String clientId = "";
 
     /** @param closer closes the connection for a reason; called on the event loop */
     ConnectionContext(
@@ -50,6 +52,11 @@ final class ConnectionContext implements KafkaConnection {
 
     ConnectionLogin login() {
         return login;
+    }
+
+    /** The connection's produce session is metered under the id of its latest Produce request. */
+    void setClientId(String id) {
+        clientId = id.substring(0, Math.min(id.length(), Quotas.MAX_CLIENT_ID_CHARS));
     }
 
     /** Idempotent. */
@@ -89,6 +96,11 @@ final class ConnectionContext implements KafkaConnection {
     }
 
     @Override
+    public String clientId() {
+        return clientId;
+    }
+
+    @Override
     public long remainingNanos() {
         return Long.MAX_VALUE;
     }
@@ -96,6 +108,16 @@ final class ConnectionContext implements KafkaConnection {
     @Override
     public boolean isCancelled() {
         return cancellation.isCancelled();
+    }
+
+    @Override
+    public boolean isConnected() {
+        return channel.isActive();
+    }
+
+    @Override
+    public void disconnect(String reason) {
+        close(reason);
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.http.listener.ListenerDependencies;
+import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.ApiHandler;
@@ -52,11 +53,13 @@ final class Exchange implements KafkaRequest {
     private final boolean isRawToken;
     private final boolean hasMemory;
     private final int sizeBytes;
+    private final int oversizedBytes;
     private final int sequence;
     private final Cancellation cancellation = new Cancellation();
     private final long receivedNanos = System.nanoTime();
     private Errors outcome = Errors.NONE;
     private @Nullable ApiMessage response;
+    private List<Runnable> releases = List.of();
     private boolean completed;
 
     /**
@@ -83,7 +86,12 @@ final class Exchange implements KafkaRequest {
                     "version " + version + " of API " + key + " is not supported; see the Kafka compatibility page");
         }
         handler = found;
-        BoundedReader reader = new BoundedReader(bytes);
+        if (found.key() != ApiKeys.PRODUCE && dependencies.memory().requests().isLarge(sizeBytes)) {
+            throw new InvalidRequestException("a " + found.key().name + " request of " + sizeBytes
+                    + " bytes is too large; divide it into several");
+        }
+        oversizedBytes = frame.oversizedBytes();
+        BoundedReader reader = new BoundedReader(bytes, oversizedBytes > 0 ? _ -> {} : null);
         if (isRawToken) {
             header = new RequestHeader(found.key(), version, "", 0);
             request = new SaslAuthenticateRequest(
@@ -91,6 +99,10 @@ final class Exchange implements KafkaRequest {
         } else if (found.supports(version)) {
             short headerVersion = found.key().requestHeaderVersion(version);
             header = new RequestHeader(new RequestHeaderData(reader, headerVersion), headerVersion);
+            if (found.key() == ApiKeys.LIST_TRANSACTIONS) {
+                // Flink filters by every producer of its topics.
+                reader.allowLongArrays();
+            }
             // Trailing bytes are ignored, because librdkafka sends some.
             request = AbstractRequest.parseRequest(found.key(), version, reader).request;
         } else {
@@ -134,6 +146,11 @@ final class Exchange implements KafkaRequest {
         if (request instanceof ApiVersionsRequest versions && versions.hasUnsupportedRequestVersion()) {
             return CompletableFuture.failedFuture(Errors.UNSUPPORTED_VERSION.exception());
         }
+        if (oversizedBytes > 0) {
+            return Futures.failed(BatchLimit.ofMemory(
+                            api().identity().brokerId(), dependencies.memory().maxBatchBytes())
+                    .exceededBy(oversizedBytes));
+        }
         return hasMemory
                 ? handler.start(this, request.data())
                 : Futures.failed(Failure.of(
@@ -153,9 +170,9 @@ final class Exchange implements KafkaRequest {
             connection.close("cannot serve a Metadata request: " + error.getMessage());
             return null;
         }
-        if (key() == ApiKeys.OFFSET_FETCH && error instanceof RetriableException) {
-            // After a coordinator error, librdkafka never asks again and never starts to fetch (its issue 5586).
-            // After a disconnect, every client rediscovers the coordinator and retries the request.
+        if (key() == ApiKeys.OFFSET_FETCH
+                && error instanceof RetriableException
+                && ClientSoftware.of(connection).repeatsOffsetFetchByDisconnect()) {
             connection.close("the client must repeat an OffsetFetch request: " + error.getMessage());
             return null;
         }
@@ -184,7 +201,9 @@ final class Exchange implements KafkaRequest {
             throw new BrokerNotAvailableException(
                     "this broker has no memory for a response of " + unreservedBytes + " bytes");
         }
-        return writer.encode();
+        List<ByteBuf> frame = writer.encode();
+        releases = writer.releases();
+        return frame;
     }
 
     void cancel() {
@@ -193,6 +212,7 @@ final class Exchange implements KafkaRequest {
 
     /** Releases the request's memory, once its response is written or will never be. */
     void finish() {
+        releases.forEach(Runnable::run);
         memory.close();
         String code = outcome == Errors.NONE ? "OK" : outcome.name();
         dependencies.observer().onRequest("kafka/" + key().name, code, System.nanoTime() - receivedNanos);
@@ -246,6 +266,11 @@ final class Exchange implements KafkaRequest {
     @Override
     public boolean isCancelled() {
         return cancellation.isCancelled();
+    }
+
+    @Override
+    public void disconnect(String reason) {
+        connection.close(reason);
     }
 
     @Override

@@ -16,15 +16,26 @@ final class FrameReader {
     private static final int SMALL_FRAME_BYTES = 64 << 10;
     private static final int REQUEST_OVERHEAD_BYTES = 1 << 10;
 
-    /** @param memory has {@code bytes} reserved; the receiver must close it */
-    record Frame(ByteBuffer bytes, MemoryAccount memory) {}
+    /** Below what the first bytes of TLS or HTTP amount to. */
+    private static final int MAX_FRAME_BYTES = 256 << 20;
+
+    /** A frame that has grown by this much is not stalled. */
+    private static final int PROGRESS_BYTES = 4 << 20;
+
+    /**
+     * @param memory has {@code bytes} reserved; the receiver must close it
+     * @param oversizedBytes 0, or the size of a Produce request that has lost its records to {@link RecordStripper}
+     */
+    record Frame(ByteBuffer bytes, MemoryAccount memory, int oversizedBytes) {}
 
     private final Supplier<MemoryAccount> accounts;
     private final ConnectionLogin login;
     private final Queue<ByteBuf> received = new ArrayDeque<>();
     private final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
     private @Nullable Frame partial;
+    private @Nullable RecordStripper stripper;
     private long partialSinceNanos;
+    private int bytesSinceProgress;
 
     FrameReader(Supplier<MemoryAccount> accounts, ConnectionLogin login) {
         this.login = login;
@@ -33,6 +44,11 @@ final class FrameReader {
 
     void add(ByteBuf bytes) {
         received.add(bytes);
+        bytesSinceProgress += bytes.readableBytes();
+        if (bytesSinceProgress >= PROGRESS_BYTES) {
+            bytesSinceProgress = 0;
+            partialSinceNanos = System.nanoTime();
+        }
     }
 
     /** Whether received bytes have not been moved to a frame yet. */
@@ -45,7 +61,7 @@ final class FrameReader {
         return partial == null && !length.hasRemaining();
     }
 
-    /** The time for which an incomplete frame has held its memory. */
+    /** The time for which an incomplete frame has held its memory without much progress. */
     long stalledNanos(long nowNanos) {
         return partial == null ? 0 : nowNanos - partialSinceNanos;
     }
@@ -53,6 +69,7 @@ final class FrameReader {
     /**
      * Returns the next frame, or null if bytes or memory are missing.
      *
+     * @param maxBytes the size above which the records of a Produce request are discarded
      * @throws InvalidRequestException if its length is out of range
      */
     @Nullable
@@ -60,21 +77,23 @@ final class FrameReader {
         if (partial == null && fill(length)) {
             partial = allocate(length.getInt(0), maxBytes);
             partialSinceNanos = System.nanoTime();
+            bytesSinceProgress = 0;
         }
         Frame frame = partial;
-        if (frame == null || !fill(frame.bytes())) {
+        if (frame == null || !(stripper == null ? fill(frame.bytes()) : strip(stripper))) {
             return null;
         }
         partial = null;
+        stripper = null;
         length.clear();
         frame.bytes().flip();
         return frame;
     }
 
     private @Nullable Frame allocate(int sizeBytes, int maxBytes) {
-        if (sizeBytes < MIN_FRAME_BYTES || sizeBytes > maxBytes) {
+        if (sizeBytes < MIN_FRAME_BYTES || sizeBytes > MAX_FRAME_BYTES) {
             throw new InvalidRequestException(
-                    "a request of " + sizeBytes + " bytes is not within " + MIN_FRAME_BYTES + " to " + maxBytes
+                    "a request of " + sizeBytes + " bytes is not within " + MIN_FRAME_BYTES + " to " + MAX_FRAME_BYTES
                             + "; check that the client speaks the Kafka protocol, its security.protocol, and its request size");
         }
         if (sizeBytes > SMALL_FRAME_BYTES) {
@@ -86,11 +105,25 @@ final class FrameReader {
                 sizeBytes > SMALL_FRAME_BYTES || login.isPending()
                         ? MemoryAccount.Priority.LONG_POLL
                         : MemoryAccount.Priority.NORMAL);
-        if (!memory.reserve((long) sizeBytes + REQUEST_OVERHEAD_BYTES)) {
+        boolean isOversized = sizeBytes > maxBytes;
+        int keptBytes = isOversized ? RecordStripper.BUFFER_BYTES : sizeBytes;
+        if (!memory.reserve((long) keptBytes + REQUEST_OVERHEAD_BYTES)) {
             return null;
         }
         memory.setPriority(MemoryAccount.Priority.NORMAL);
-        return new Frame(ByteBuffer.allocate(sizeBytes), memory);
+        ByteBuffer bytes = ByteBuffer.allocate(keptBytes);
+        stripper = isOversized ? new RecordStripper(bytes, sizeBytes) : null;
+        return new Frame(bytes, memory, isOversized ? sizeBytes : 0);
+    }
+
+    private boolean strip(RecordStripper target) {
+        while (!target.isComplete() && !received.isEmpty()) {
+            target.read(received.element());
+            if (!received.element().isReadable()) {
+                received.remove().release();
+            }
+        }
+        return target.isComplete();
     }
 
     private boolean fill(ByteBuffer target) {

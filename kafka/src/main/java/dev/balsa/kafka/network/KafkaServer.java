@@ -6,6 +6,7 @@ import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.security.BrokerTls;
+import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.kafka.protocol.ApiTable;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
 import io.grpc.netty.shaded.io.netty.buffer.PooledByteBufAllocator;
@@ -33,6 +34,9 @@ import org.slf4j.LoggerFactory;
 public final class KafkaServer implements ListenerExtension.Bound {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaServer.class);
     private static final int MIN_READ_BYTES = 512;
+    /** Holds the first message of a TLS handshake, which reveals a client of another protocol. */
+    private static final int FIRST_READ_BYTES = 2 << 10;
+
     private static final int MAX_READ_BYTES = 256 << 10;
     private static final long CHECK_INTERVAL_SECONDS = 2;
     private static final long PRELOAD_DELAY_SECONDS = 5;
@@ -129,14 +133,17 @@ public final class KafkaServer implements ListenerExtension.Bound {
 
     private void serve(Channel channel, ApiTable table) {
         BrokerTls tls = dependencies.security().tls();
+        WrongPortLog wrongPorts = dependencies.security().wrongPorts();
         if (tls != null) {
+            channel.pipeline().addLast(wrongPorts.handler(WrongPortLog.Listener.KAFKA, true));
             channel.pipeline().addLast(tls.kafkaListenerContext().newHandler(PooledByteBufAllocator.DEFAULT));
         }
+        channel.pipeline().addLast(wrongPorts.handler(WrongPortLog.Listener.KAFKA, false));
         channel.pipeline().addLast(new Connection(channel, dependencies, table));
         channel.config()
                 .setAllocator(PooledByteBufAllocator.DEFAULT)
                 .setRecvByteBufAllocator(
-                        new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, MIN_READ_BYTES, MAX_READ_BYTES))
+                        new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, FIRST_READ_BYTES, MAX_READ_BYTES))
                 .setAutoRead(true);
     }
 

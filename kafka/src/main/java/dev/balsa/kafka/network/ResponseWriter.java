@@ -3,6 +3,7 @@ package dev.balsa.kafka.network;
 import dev.balsa.kafka.protocol.BatchRecords;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,10 +16,15 @@ import org.apache.kafka.common.protocol.Writable;
 import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
-/** Encodes one response into direct buffers that are small enough for the allocator to pool. */
+/**
+ * Encodes one response into direct buffers that are small enough for the allocator to pool. Batches that are already
+ * in direct memory are not copied.
+ */
 final class ResponseWriter implements Writable {
     private static final int CHUNK_BYTES = 256 << 10;
     private static final int MAX_PRIMITIVE_BYTES = 10;
+    /** Copying a smaller batch is cheaper than a buffer of its own. */
+    private static final int MIN_WRAPPED_BYTES = 4 << 10;
 
     private final ByteBufAllocator allocator;
     private final List<ByteBuf> chunks = new ArrayList<>();
@@ -29,7 +35,10 @@ final class ResponseWriter implements Writable {
     private final short headerVersion;
     private final ApiMessage body;
     private final short version;
+    private final List<Runnable> releases = new ArrayList<>();
     private int unwrittenBytes;
+    /** Holds the bytes that follow the chunks. */
+    private ByteBuf open = Unpooled.EMPTY_BUFFER;
 
     ResponseWriter(ByteBufAllocator allocator, int correlationId, ApiMessage body, short version) {
         this.allocator = allocator;
@@ -52,31 +61,61 @@ final class ResponseWriter implements Writable {
             writeInt(size.totalSize());
             header.write(this, cache, headerVersion);
             body.write(this, cache, version);
+            endChunk();
             return chunks;
         } catch (RuntimeException | OutOfMemoryError e) {
             chunks.forEach(ByteBuf::release);
             throw e;
+        } finally {
+            open.release();
         }
+    }
+
+    /** The actions that recycle the batches of the frame, once it has been written or discarded. */
+    List<Runnable> releases() {
+        return releases;
+    }
+
+    private void endChunk() {
+        if (open.isReadable()) {
+            add(open.readRetainedSlice(open.readableBytes()));
+        }
+    }
+
+    private void add(ByteBuf chunk) {
+        unwrittenBytes -= chunk.readableBytes();
+        chunks.add(chunk);
     }
 
     /** Returns a chunk with room for so many bytes. */
     private ByteBuf room(int bytes) {
-        if (!chunks.isEmpty()) {
-            ByteBuf last = chunks.getLast();
-            if (last.writableBytes() >= bytes) {
-                return last;
-            }
-            unwrittenBytes -= last.readableBytes();
+        if (open.writableBytes() < bytes) {
+            endChunk();
+            ByteBuf next = allocator.directBuffer(Math.clamp(unwrittenBytes, MAX_PRIMITIVE_BYTES, CHUNK_BYTES));
+            open.release();
+            open = next;
         }
-        chunks.add(allocator.directBuffer(Math.clamp(unwrittenBytes, MAX_PRIMITIVE_BYTES, CHUNK_BYTES)));
-        return chunks.getLast();
+        return open;
     }
 
     @Override
     public void writeRecords(BaseRecords records) {
         if (records instanceof BatchRecords fetched) {
-            fetched.batches().forEach(this::writeByteBuffer);
-            fetched.release().run();
+            boolean isReferenced = false;
+            for (ByteBuffer batch : fetched.batches()) {
+                if (batch.isDirect() && batch.remaining() >= MIN_WRAPPED_BYTES) {
+                    endChunk();
+                    add(Unpooled.wrappedBuffer(batch));
+                    isReferenced = true;
+                } else {
+                    writeByteBuffer(batch);
+                }
+            }
+            if (isReferenced) {
+                releases.add(fetched.release());
+            } else {
+                fetched.release().run();
+            }
         } else {
             Writable.super.writeRecords(records);
         }

@@ -1,5 +1,6 @@
 package dev.balsa.kafka.produce;
 
+import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
@@ -7,17 +8,22 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
+import dev.balsa.common.record.CompressionType;
+import dev.balsa.common.record.InvalidBatchException;
+import dev.balsa.common.record.RecordBatch;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.KafkaConnection;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
 import org.apache.kafka.common.message.ProduceResponseData.NodeEndpoint;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
@@ -26,8 +32,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
-/** Appends the batches of Produce requests unchanged, since Balsa stores Kafka's batch format. */
+/** Appends the batches of Produce requests without conversion, since Balsa stores Kafka's batch format. */
 public final class ProduceHandler {
+    /** Bounds a response, whose record errors can be far larger than the compressed records. */
+    private static final int MAX_RECORD_ERRORS = 20_000;
+
+    private static final int FIRST_VERSION_WITH_ZSTD = 7;
     private static final int FIRST_VERSION_WITH_LEADER_HINT = 10;
     private static final int FIRST_VERSION_WITH_TOPIC_IDS = 13;
 
@@ -55,6 +65,8 @@ public final class ProduceHandler {
                 topicResponse.partitionResponses().add(result);
                 if (name == null) {
                     result.setErrorCode(Errors.UNKNOWN_TOPIC_ID.code());
+                } else if (request.version() < FIRST_VERSION_WITH_ZSTD && isZstd(partition)) {
+                    result.setErrorCode(Errors.UNSUPPORTED_COMPRESSION_TYPE.code());
                 } else if (partition.records() instanceof MemoryRecords records) {
                     // Kafka has no way to acknowledge a failure. Sequence numbers keep an idempotent producer in order.
                     writes.add(new ProduceApi.Write(
@@ -77,17 +89,43 @@ public final class ProduceHandler {
                 .submit(new ProduceApi.Request(
                         writes, acks, Math.max(0, body.timeoutMs()), sizeBytes, transactionalId(body)))
                 .thenApply(results -> {
+                    int recordErrors = 0;
                     for (int i = 0; i < results.size(); i++) {
                         PartitionProduceResponse result = pending.get(i);
                         results.get(i)
                                 .match(
                                         appended -> describe(appended, result),
                                         failure -> describe(failure, result, request, response));
+                        if (results.get(i) instanceof Result.Failed<?>(Failure failure)) {
+                            result.setRecordErrors(recordErrors(failure, MAX_RECORD_ERRORS - recordErrors));
+                            recordErrors += result.recordErrors().size();
+                        }
                     }
                     // Without it, the client would send more and time out while the broker holds that back (KIP-219).
                     response.setThrottleTimeMs(request.api().produce().throttleTimeMs(request));
                     return checked(response, acks);
                 });
+    }
+
+    private static boolean isZstd(PartitionProduceData partition) {
+        try {
+            return partition.records() instanceof MemoryRecords records
+                    && RecordBatch.of(records.buffer()).compressionType() == CompressionType.ZSTD;
+        } catch (InvalidBatchException reportedByTheSession) {
+            return false;
+        }
+    }
+
+    private static List<BatchIndexAndErrorMessage> recordErrors(Failure failure, int maxErrors) {
+        return failure.recordErrors().stream()
+                .flatMap(errors -> errors.indexes().stream()
+                        .limit(maxErrors)
+                        .mapToObj(index -> new BatchIndexAndErrorMessage()
+                                .setBatchIndex(index)
+                                .setBatchIndexErrorMessage(errors.message())))
+                .sorted(Comparator.comparingInt(BatchIndexAndErrorMessage::batchIndex))
+                .limit(maxErrors)
+                .toList();
     }
 
     private static @Nullable String transactionalId(ProduceRequestData body) {

@@ -5,8 +5,10 @@ import dev.balsa.broker.api.ResponseStream;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProduceSession;
+import dev.balsa.broker.api.produce.WriteCondition;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
 import dev.balsa.common.error.ErrorReason;
@@ -14,6 +16,7 @@ import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.kafka.protocol.ClientSoftware;
 import dev.balsa.kafka.protocol.KafkaConnection;
+import dev.balsa.kafka.protocol.KafkaErrors;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -110,7 +113,8 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
                     write.payload(),
                     write.leaderEpoch(),
                     write.resume(),
-                    !starting.contains(write.partition())));
+                    !starting.contains(write.partition()),
+                    WriteCondition.NONE));
         }
         session.submit(
                 next.id,
@@ -123,7 +127,7 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
 
     private static boolean isFirstBatch(ProduceApi.Write write) throws FailureException {
         try {
-            RecordBatch batch = RecordBatch.of(write.payload().batch(Integer.MAX_VALUE));
+            RecordBatch batch = RecordBatch.of(write.payload().batch(BatchLimit.HIGHEST));
             return batch.hasProducerId() && batch.baseSequence() == 0;
         } catch (InvalidBatchException reportedByTheSession) {
             return false;
@@ -161,7 +165,7 @@ final class ProduceStream implements ProduceSession.Client, ResponseStream {
         if (!(result instanceof Result.Failed<ProduceOutcome.Appended>(Failure cause))) {
             retrying.remove(partition);
             starting.remove(partition);
-        } else if (cause.reason().isRetriable()) {
+        } else if (cause.reason().isRetriable() || KafkaErrors.isInjected(cause)) {
             retrying.add(partition);
         } else if (cause.reason() == ErrorReason.UNKNOWN_PRODUCER && retrying.contains(partition)) {
             return new Result.Failed<>(Failure.of(ErrorReason.OUT_OF_ORDER_SEQUENCE, cause.message()));

@@ -39,7 +39,7 @@ public record AuthorizedOperations(Access access) {
     }
 
     public int onGroup(String name) {
-        return bits(Resource.group(name), List.of(READ, DELETE, DESCRIBE));
+        return bits(Resource.group(name), List.of(READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS));
     }
 
     private int bits(Resource resource, List<AclOperation> operations) {

@@ -8,7 +8,7 @@ import org.apache.kafka.common.record.internal.RecordsSend;
 /**
  * The record batches of one partition in a fetch response.
  *
- * @param release is run by the encoder once it has copied the batches
+ * @param release is run once the response has been written
  */
 public record BatchRecords(List<ByteBuffer> batches, int sizeInBytes, Runnable release) implements BaseRecords {
     public static BatchRecords of(List<ByteBuffer> batches, Runnable release) {

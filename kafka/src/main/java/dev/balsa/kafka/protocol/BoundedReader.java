@@ -1,9 +1,12 @@
 package dev.balsa.kafka.protocol;
 
 import java.nio.ByteBuffer;
+import java.util.function.IntConsumer;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Readable;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a request while limiting the objects that it creates. The generated decoders check lengths only against the
@@ -17,10 +20,23 @@ public final class BoundedReader implements Readable {
     private static final int BYTES_PER_FIELD = 32;
 
     private final ByteBufferAccessor input;
+    private final @Nullable IntConsumer skippedRecords;
+    private int maxArrayLength = MAX_ARRAY_LENGTH;
     private int fields;
 
     public BoundedReader(ByteBuffer buffer) {
+        this(buffer, null);
+    }
+
+    /** @param skippedRecords if not null, records are read as empty, and this receives their declared size */
+    public BoundedReader(ByteBuffer buffer, @Nullable IntConsumer skippedRecords) {
+        this.skippedRecords = skippedRecords;
         this.input = new ByteBufferAccessor(buffer);
+    }
+
+    /** Limits the arrays that follow only by the fields of the whole request. */
+    public void allowLongArrays() {
+        maxArrayLength = MAX_FIELDS;
     }
 
     /** Estimates the heap of what was read, without the contents of strings and byte arrays. */
@@ -38,7 +54,7 @@ public final class BoundedReader implements Readable {
     /** The decoders call this only to check the length of an array. */
     @Override
     public int remaining() {
-        return Math.min(input.remaining(), MAX_ARRAY_LENGTH);
+        return Math.min(input.remaining(), maxArrayLength);
     }
 
     @Override
@@ -79,6 +95,15 @@ public final class BoundedReader implements Readable {
     @Override
     public ByteBuffer readByteBuffer(int length) {
         return next().readByteBuffer(length);
+    }
+
+    @Override
+    public MemoryRecords readRecords(int length) {
+        if (skippedRecords == null) {
+            return Readable.super.readRecords(length);
+        }
+        skippedRecords.accept(Math.max(0, length));
+        return MemoryRecords.EMPTY;
     }
 
     @Override

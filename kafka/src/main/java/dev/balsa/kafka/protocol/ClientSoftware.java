@@ -13,7 +13,8 @@ public final class ClientSoftware {
 
     public void setName(String name) {
         isJava = name.equals("apache-kafka-java");
-        isLibrdkafka = name.contains("rdkafka") || name.startsWith("confluent-kafka-");
+        // Programs that embed librdkafka may give it their own name.
+        isLibrdkafka = name.contains("rdkafka") || name.startsWith("confluent-kafka-") || name.equals("ClickHouse");
     }
 
     /** Whether its correlation ids keep growing across connections to a coordinator, which the protocol leaves open. */
@@ -21,12 +22,14 @@ public final class ClientSoftware {
         return isJava || isLibrdkafka;
     }
 
-    /**
-     * Whether its producer raises its epoch after {@code UNKNOWN_PRODUCER_ID}. Those of librdkafka and kafkajs can fail
-     * for good.
-     */
+    /** Whether its producer is known to raise its epoch and continue after {@code UNKNOWN_PRODUCER_ID}. */
     public boolean recoversFromUnknownProducer() {
         return isJava;
+    }
+
+    /** Whether it is told to repeat an OffsetFetch by a disconnect. Consumers of librdkafka have stalled at startup. */
+    public boolean repeatsOffsetFetchByDisconnect() {
+        return isLibrdkafka;
     }
 
     /** Whether a short heartbeat interval is harmless. librdkafka also uses the interval as the heartbeat's timeout. */

@@ -33,6 +33,13 @@ public record KafkaCluster(MetadataApi metadata) {
         return metadata.topic(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()));
     }
 
+    public boolean exists(PartitionId partition) {
+        TopicImage topic = topic(partition.topic());
+        return topic != null
+                && partition.partition() >= 0
+                && partition.partition() < topic.partitions().size();
+    }
+
     public static Uuid topicId(TopicImage topic) {
         return new Uuid(topic.id().getMostSignificantBits(), topic.id().getLeastSignificantBits());
     }

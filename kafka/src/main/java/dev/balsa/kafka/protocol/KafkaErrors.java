@@ -1,6 +1,7 @@
 package dev.balsa.kafka.protocol;
 
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.intercept.InjectedError;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.common.error.ErrorReason;
 import java.util.Arrays;
@@ -26,6 +27,9 @@ public final class KafkaErrors {
 
     /** A reason that is not listed here gets the code of the same name, or else a generic one. */
     public static Errors of(Failure failure) {
+        if (isInjected(failure)) {
+            return Errors.valueOf(failure.metadata().get(InjectedError.KAFKA_ERROR));
+        }
         return switch (failure.reason()) {
             case NOT_LEADER, NO_LEADER, SHUTTING_DOWN, QUORUM_LOST, LEADERSHIP_LOST, STREAM_PARTITION_FAILED ->
                 Errors.NOT_LEADER_OR_FOLLOWER;
@@ -61,6 +65,11 @@ public final class KafkaErrors {
         };
     }
 
+    /** Whether a test has chosen the Kafka error. The reason is then one that no translation treats specially. */
+    public static boolean isInjected(Failure failure) {
+        return failure.metadata().containsKey(InjectedError.KAFKA_ERROR);
+    }
+
     /** For requests to a group or transaction coordinator. */
     public static Errors coordinator(Failure failure) {
         return switch (failure.reason()) {
@@ -73,12 +82,22 @@ public final class KafkaErrors {
     }
 
     /**
+     * For JoinGroup. While the coordinator moves, Kafka responds with NOT_COORDINATOR, after which every consumer joins
+     * again. COORDINATOR_NOT_AVAILABLE would be an error to the applications of sarama and kafkajs.
+     */
+    public static Errors join(Failure failure) {
+        return failure.reason() == ErrorReason.NO_LEADER ? Errors.NOT_COORDINATOR : coordinator(failure);
+    }
+
+    /**
      * For SyncGroup and Heartbeat, to which Kafka never responds with COORDINATOR_LOAD_IN_PROGRESS. It would be fatal
      * to a Java consumer.
      */
     public static Errors generation(Failure failure) {
-        Errors error = coordinator(failure);
-        return error == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.COORDINATOR_NOT_AVAILABLE : error;
+        Errors error = join(failure);
+        return error == Errors.COORDINATOR_LOAD_IN_PROGRESS && !isInjected(failure)
+                ? Errors.COORDINATOR_NOT_AVAILABLE
+                : error;
     }
 
     /**

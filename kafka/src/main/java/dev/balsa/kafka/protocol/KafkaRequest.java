@@ -8,9 +8,6 @@ import java.util.Optional;
 public interface KafkaRequest extends RequestContext {
     short version();
 
-    /** Untrusted text; empty if the client sent none. */
-    String clientId();
-
     BrokerApi api();
 
     /** Empty if another broker has relayed the request. */

@@ -16,9 +16,13 @@ import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
@@ -106,6 +110,9 @@ public final class TransactionHandlers {
                             ? new InitProducerIdResponseData().setProducerId(id)
                             : initFailed(idError(Futures.failure(thrown))));
         }
+        if ((body.producerId() == -1) != (body.producerEpoch() == -1)) {
+            throw new InvalidRequestException("send both the producer id and its epoch, or neither");
+        }
         if (body.transactionTimeoutMs() <= 0) {
             throw Errors.INVALID_TRANSACTION_TIMEOUT.exception();
         }
@@ -164,9 +171,14 @@ public final class TransactionHandlers {
         List<PartitionId> partitions = new ArrayList<>();
         topics.forEach(topic ->
                 topic.partitions().forEach(index -> partitions.add(new PartitionId(topic.name(), index))));
+        Set<PartitionId> missing = partitions.stream()
+                .filter(partition -> !request.cluster().exists(partition))
+                .collect(Collectors.toSet());
         return Futures.attempt(() -> {
                     for (AddPartitionsToTxnTopic topic : topics) {
-                        TopicName.checkForUsers(topic.name());
+                        if (TopicName.isInternal(topic.name())) {
+                            TopicName.checkForUsers(topic.name());
+                        }
                     }
                     return request.api()
                             .transactions()
@@ -182,11 +194,19 @@ public final class TransactionHandlers {
                                 .forEach(index -> result.resultsByPartition()
                                         .add(new AddPartitionsToTxnPartitionResult()
                                                 .setPartitionIndex(index)
-                                                .setPartitionErrorCode(error.code())));
+                                                .setPartitionErrorCode(partitionError(
+                                                                error, missing, new PartitionId(topic.name(), index))
+                                                        .code())));
                         results.add(result);
                     }
                     return results;
                 });
+    }
+
+    private static Errors partitionError(Errors error, Set<PartitionId> missing, PartitionId partition) {
+        return error == Errors.UNKNOWN_TOPIC_OR_PARTITION && !missing.isEmpty() && !missing.contains(partition)
+                ? Errors.OPERATION_NOT_ATTEMPTED
+                : error;
     }
 
     private static CompletableFuture<AddOffsetsToTxnResponseData> addOffsets(
@@ -226,7 +246,8 @@ public final class TransactionHandlers {
 
     private static CompletableFuture<TxnOffsetCommitResponseData> commitOffsets(
             KafkaRequest request, TxnOffsetCommitRequestData body) {
-        List<GroupRequest.Commit.Offset> offsets = new ArrayList<>();
+        // The last offset of a repeated partition counts.
+        Map<PartitionId, GroupRequest.Commit.Offset> offsets = new LinkedHashMap<>();
         int sizeBytes = body.groupId().length();
         for (TxnOffsetCommitRequestTopic topic : body.topics()) {
             TopicImage image = request.version() >= FIRST_VERSION_WITH_TOPIC_IDS
@@ -238,13 +259,16 @@ public final class TransactionHandlers {
             for (TxnOffsetCommitRequestPartition partition : topic.partitions()) {
                 String metadata = Objects.requireNonNullElse(partition.committedMetadata(), "");
                 sizeBytes += OFFSET_BYTES + metadata.length();
-                offsets.add(new GroupRequest.Commit.Offset(
-                        image == null ? topic.name() : image.name(),
-                        image == null ? null : image.id(),
-                        partition.partitionIndex(),
-                        partition.committedOffset(),
-                        partition.committedLeaderEpoch(),
-                        metadata));
+                String name = image == null ? topic.name() : image.name();
+                offsets.put(
+                        new PartitionId(name, partition.partitionIndex()),
+                        new GroupRequest.Commit.Offset(
+                                name,
+                                image == null ? null : image.id(),
+                                partition.partitionIndex(),
+                                partition.committedOffset(),
+                                partition.committedLeaderEpoch(),
+                                metadata));
             }
         }
         var transaction = new TransactionIdentity(body.transactionalId(), body.producerId(), body.producerEpoch());
@@ -254,12 +278,12 @@ public final class TransactionHandlers {
                 Objects.requireNonNullElse(body.groupInstanceId(), ""),
                 body.generationIdOrMemberEpoch(),
                 0,
-                offsets);
+                List.copyOf(offsets.values()));
         return request.api()
                 .offsets()
                 .commitInTransaction(request, transaction, commit, sizeBytes)
                 .thenApply(_ -> Errors.NONE)
-                .exceptionally(thrown -> commitError(Futures.failure(thrown), request.version()))
+                .exceptionally(thrown -> commitError(Futures.failure(thrown)))
                 .thenApply(error -> committed(body, error));
     }
 
@@ -278,12 +302,12 @@ public final class TransactionHandlers {
         return response;
     }
 
-    private static Errors commitError(Failure failure, int version) {
+    private static Errors commitError(Failure failure) {
         return switch (failure.reason()) {
             case FENCED_MEMBER_EPOCH, STALE_MEMBER_EPOCH, PARTITION_NOT_OWNED -> Errors.ILLEGAL_GENERATION;
             case UNSTABLE_OFFSET -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
-            case TRANSACTION_ABORTED ->
-                version >= FIRST_VERSION_OF_PROTOCOL_2 ? Errors.TRANSACTION_ABORTABLE : Errors.INVALID_PRODUCER_EPOCH;
+            // As with Kafka. Kafka Streams recovers from this error, but shuts down after TRANSACTION_ABORTABLE.
+            case TRANSACTION_ABORTED -> Errors.INVALID_PRODUCER_EPOCH;
             default -> KafkaErrors.coordinator(failure);
         };
     }

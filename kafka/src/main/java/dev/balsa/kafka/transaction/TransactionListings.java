@@ -12,6 +12,7 @@ import dev.balsa.proto.v1.TransactionDescription;
 import dev.balsa.proto.v1.TransactionState;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +34,9 @@ public final class TransactionListings {
             TransactionState.TRANSACTION_STATE_COMPLETE_COMMIT, "CompleteCommit",
             TransactionState.TRANSACTION_STATE_COMPLETE_ABORT, "CompleteAbort");
 
+    /** Kafka has these states too. */
+    private static final Set<String> UNUSED_NAMES = Set.of("Dead", "PrepareEpochFence");
+
     private TransactionListings() {}
 
     public static List<ApiHandler<?>> all() {
@@ -47,11 +51,18 @@ public final class TransactionListings {
                 ApiHandler.of(
                                 ApiKeys.LIST_TRANSACTIONS,
                                 0,
-                                0,
+                                2,
                                 ListTransactionsRequestData.class,
                                 TransactionListings::list)
-                        .onCoordinator()
-                        .withNote("No filters by duration or pattern."));
+                        .withErrors(TransactionListings::listingError)
+                        .withNote("The duration of an ended transaction counts from its end."));
+    }
+
+    /** The admin client repeats a listing only after COORDINATOR_LOAD_IN_PROGRESS. */
+    private static Errors listingError(Failure failure) {
+        return failure.reason() == ErrorReason.NO_LEADER
+                ? Errors.COORDINATOR_LOAD_IN_PROGRESS
+                : KafkaErrors.coordinator(failure);
     }
 
     private static CompletableFuture<DescribeTransactionsResponseData> describe(
@@ -75,7 +86,9 @@ public final class TransactionListings {
                 return result.setErrorCode(error.code());
             }
             Map<String, TopicData> topics = new TreeMap<>();
-            for (TopicPartition partition : found.getPartitionsList()) {
+            // A transaction that is open in a partition which is not listed here counts as hanging.
+            for (TopicPartition partition :
+                    found.hasStartedAtMs() ? found.getPartitionsList() : found.getAwaitingMarkersList()) {
                 topics.computeIfAbsent(partition.getTopic(), topic -> new TopicData().setTopic(topic))
                         .partitions()
                         .add(partition.getPartition());
@@ -91,8 +104,13 @@ public final class TransactionListings {
 
     private static CompletableFuture<ListTransactionsResponseData> list(
             KafkaRequest request, ListTransactionsRequestData body) {
-        ListTransactionsRequest.Builder query =
-                ListTransactionsRequest.newBuilder().setNoForward(true);
+        ListTransactionsRequest.Builder query = ListTransactionsRequest.newBuilder()
+                .setNoForward(true)
+                .addAllProducerIds(body.producerIdFilters())
+                .setIdPattern(Objects.requireNonNullElse(body.transactionalIdPattern(), ""));
+        if (body.durationFilter() >= 0) {
+            query.setOlderThanMs(body.durationFilter());
+        }
         NAMES.forEach((state, name) -> {
             if (body.stateFilters().contains(name)) {
                 query.addStates(state);
@@ -102,25 +120,25 @@ public final class TransactionListings {
             // No transaction has this state, whereas an empty filter would match all.
             query.addStates(TransactionState.TRANSACTION_STATE_UNSPECIFIED);
         }
-        return addPages(
-                request, query.build(), Set.copyOf(body.producerIdFilters()), new ListTransactionsResponseData());
+        List<String> unknown = body.stateFilters().stream()
+                .filter(name -> !NAMES.containsValue(name) && !UNUSED_NAMES.contains(name))
+                .distinct()
+                .toList();
+        return addPages(request, query.build(), new ListTransactionsResponseData().setUnknownStateFilters(unknown));
     }
 
     /** The client asks every broker, so each lists only the ids that it coordinates. */
     private static CompletableFuture<ListTransactionsResponseData> addPages(
-            KafkaRequest request,
-            ListTransactionsRequest query,
-            Set<Long> producerIds,
-            ListTransactionsResponseData response) {
+            KafkaRequest request, ListTransactionsRequest query, ListTransactionsResponseData response) {
+
         return request.api().transactions().list(request, query).thenCompose(page -> {
             for (TransactionDescription found : page.getTransactionsList()) {
-                if (producerIds.isEmpty() || producerIds.contains(found.getProducerId())) {
-                    response.transactionStates()
-                            .add(new ListTransactionsResponseData.TransactionState()
-                                    .setTransactionalId(found.getTransactionalId())
-                                    .setProducerId(found.getProducerId())
-                                    .setTransactionState(name(found.getState())));
-                }
+
+                response.transactionStates()
+                        .add(new ListTransactionsResponseData.TransactionState()
+                                .setTransactionalId(found.getTransactionalId())
+                                .setProducerId(found.getProducerId())
+                                .setTransactionState(name(found.getState())));
             }
             return page.getNextStartAfter().isEmpty()
                     ? CompletableFuture.completedFuture(response)
@@ -129,7 +147,6 @@ public final class TransactionListings {
                             query.toBuilder()
                                     .setStartAfter(page.getNextStartAfter())
                                     .build(),
-                            producerIds,
                             response);
         });
     }

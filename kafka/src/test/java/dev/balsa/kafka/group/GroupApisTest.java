@@ -34,6 +34,7 @@ import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.FencedInstanceIdException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.GroupNotEmptyException;
@@ -262,9 +263,9 @@ class GroupApisTest {
             var described = client.call(describe, Math.min(version, 6), DescribeGroupsResponseData.class)
                     .groups();
             assertArrayEquals(opaque, described.getFirst().members().getFirst().memberAssignment());
-            // READ, DELETE and DESCRIBE.
+            // READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS and ALTER_CONFIGS.
             assertEquals(
-                    version >= 3 ? 0b1_0100_1000 : Integer.MIN_VALUE,
+                    version >= 3 ? 0b1101_0100_1000 : Integer.MIN_VALUE,
                     described.getFirst().authorizedOperations());
             assertError(
                     version < 6 ? Errors.NONE : Errors.GROUP_ID_NOT_FOUND,
@@ -366,11 +367,7 @@ class GroupApisTest {
     @CsvSource({"apache-kafka-java,-1,0", "librdkafka,-2,0", "confluent-kafka-go,-1,2147483645"})
     void lateLeaveDoesNotAffectAMemberThatHasJoinedAgain(String software, int leaveEpoch, int firstId)
             throws IOException {
-        var join = new ConsumerGroupHeartbeatRequestData()
-                .setGroupId("late-" + software)
-                .setMemberId("a")
-                .setInstanceId("one")
-                .setSubscribedTopicNames(List.of(TOPIC));
+        var join = consumerJoin("late-" + software, "a").setInstanceId("one");
         var leave = join.duplicate().setMemberEpoch(leaveEpoch);
         Class<ConsumerGroupHeartbeatResponseData> type = ConsumerGroupHeartbeatResponseData.class;
         try (RawClient abandoned = connect(software);
@@ -388,10 +385,7 @@ class GroupApisTest {
 
     @Test
     void leaveOfAClientWithUnorderedCorrelationIdsTakesEffect() throws IOException {
-        var join = new ConsumerGroupHeartbeatRequestData()
-                .setGroupId("unordered")
-                .setMemberId("a")
-                .setSubscribedTopicNames(List.of(TOPIC));
+        var join = consumerJoin("unordered", "a");
         try (RawClient client = connect("other")) {
             client.call(join, 1, 9, ConsumerGroupHeartbeatResponseData.class);
             var left = client.call(join.setMemberEpoch(-1), 1, 1, ConsumerGroupHeartbeatResponseData.class);
@@ -401,10 +395,7 @@ class GroupApisTest {
 
     @Test
     void memberWhoseCorrelationIdsRestartJoinsByRetrying() throws IOException {
-        var join = new ConsumerGroupHeartbeatRequestData()
-                .setGroupId("renumbered")
-                .setMemberId("a")
-                .setSubscribedTopicNames(List.of(TOPIC));
+        var join = consumerJoin("renumbered", "a");
         Class<ConsumerGroupHeartbeatResponseData> type = ConsumerGroupHeartbeatResponseData.class;
         try (RawClient client = connect("apache-kafka-java")) {
             client.call(join, 1, 1_000, type);
@@ -457,6 +448,117 @@ class GroupApisTest {
         }
     }
 
+    @Test
+    void illegalNamesInASubscriptionCountAsMissingTopics() throws IOException {
+        var names = List.of(TOPIC, "two words", "", "__groups", "x".repeat(300));
+        assertEquals(
+                4, partitions(expect(Errors.NONE, consumerJoin("illegal", "a").setSubscribedTopicNames(names))));
+    }
+
+    @Test
+    void anInstanceIdIsHeldUntilItsMemberLeavesOrIsRemoved() throws Exception {
+        var first = consumerJoin("held", "a").setInstanceId("box");
+        var second = consumerJoin("held", "b").setInstanceId("box");
+        var beat =
+                renewal("held", "a", expect(Errors.NONE, first).memberEpoch()).setInstanceId("box");
+        expect(Errors.UNRELEASED_INSTANCE_ID, second);
+        expect(Errors.FENCED_INSTANCE_ID, second.duplicate().setMemberEpoch(-2));
+        expect(Errors.NONE, beat);
+
+        expect(Errors.NONE, beat.duplicate().setMemberEpoch(-2));
+        expect(Errors.FENCED_MEMBER_EPOCH, beat);
+        assertEquals(4, partitions(expect(Errors.NONE, second)));
+        expect(Errors.FENCED_INSTANCE_ID, beat);
+        expect(Errors.UNRELEASED_INSTANCE_ID, first);
+
+        admin.removeMembersFromConsumerGroup("held", new RemoveMembersFromConsumerGroupOptions())
+                .all()
+                .get();
+        assertEquals(4, partitions(expect(Errors.NONE, first)));
+    }
+
+    @Test
+    void aGroupThatOnlyStoresOffsetsIsASimpleClassicGroup() throws Exception {
+        var described =
+                admin.describeConsumerGroups(List.of("first")).all().get().get("first");
+        assertEquals(GroupType.CLASSIC, described.type());
+        assertTrue(described.isSimpleConsumerGroup());
+        assertTrue(admin.listGroups().all().get().stream()
+                .anyMatch(listed -> listed.groupId().equals("first") && listed.isSimpleConsumerGroup()));
+    }
+
+    @Test
+    void offsetsOfARecreatedTopicAreNotReachableByItsFormerId() throws Exception {
+        var partition = new TopicPartition("recreated", 0);
+        cluster.createTopic(partition.topic(), 1);
+        Uuid former = admin.describeTopics(List.of(partition.topic()))
+                .allTopicNames()
+                .get()
+                .get(partition.topic())
+                .topicId();
+        assertEquals(List.of(Errors.NONE, Errors.NONE, 7L), commitAndFetchById(former));
+
+        admin.deleteTopics(List.of(partition.topic())).all().get();
+        cluster.createTopic(partition.topic(), 1);
+        admin.alterConsumerGroupOffsets("by-id", Map.of(partition, new OffsetAndMetadata(1)))
+                .all()
+                .get();
+        assertEquals(List.of(Errors.UNKNOWN_TOPIC_ID, Errors.UNKNOWN_TOPIC_ID, -1L), commitAndFetchById(former));
+    }
+
+    /** Returns both errors and the fetched offset. */
+    private static List<Object> commitAndFetchById(Uuid id) throws IOException {
+        var offset = new OffsetCommitRequestData.OffsetCommitRequestPartition().setCommittedOffset(7);
+        var commit = new OffsetCommitRequestData()
+                .setGroupId("by-id")
+                .setTopics(List.of(new OffsetCommitRequestData.OffsetCommitRequestTopic()
+                        .setTopicId(id)
+                        .setPartitions(List.of(offset))));
+        var topic = new OffsetFetchRequestData.OffsetFetchRequestTopics()
+                .setTopicId(id)
+                .setPartitionIndexes(List.of(0));
+        var fetch = new OffsetFetchRequestData()
+                .setGroups(List.of(new OffsetFetchRequestData.OffsetFetchRequestGroup()
+                        .setGroupId("by-id")
+                        .setTopics(List.of(topic))));
+        try (RawClient client = connect("other")) {
+            var committed = client.call(commit, 10, OffsetCommitResponseData.class)
+                    .topics()
+                    .getFirst();
+            var group = client.call(fetch, 10, OffsetFetchResponseData.class)
+                    .groups()
+                    .getFirst();
+            var fetched = group.topics().getFirst().partitions().getFirst();
+            return List.of(
+                    Errors.forCode(committed.partitions().getFirst().errorCode()),
+                    Errors.forCode(fetched.errorCode()),
+                    fetched.committedOffset());
+        }
+    }
+
+    private static ConsumerGroupHeartbeatResponseData expect(Errors error, ConsumerGroupHeartbeatRequestData request)
+            throws IOException {
+        try (RawClient client = connect("other")) {
+            var response = client.call(request, 1, ConsumerGroupHeartbeatResponseData.class);
+            assertError(error, response.errorCode());
+            return response;
+        }
+    }
+
+    private static ConsumerGroupHeartbeatRequestData renewal(String group, String id, int epoch) {
+        return new ConsumerGroupHeartbeatRequestData()
+                .setGroupId(group)
+                .setMemberId(id)
+                .setMemberEpoch(epoch);
+    }
+
+    private static ConsumerGroupHeartbeatRequestData consumerJoin(String group, String id) {
+        return renewal(group, id, 0)
+                .setRebalanceTimeoutMs(300_000)
+                .setSubscribedTopicNames(List.of(TOPIC))
+                .setTopicPartitions(List.of());
+    }
+
     private static JoinGroupRequestData classicJoin(String group) {
         var join = new JoinGroupRequestData()
                 .setGroupId(group)
@@ -476,10 +578,7 @@ class GroupApisTest {
 
     private static ConsumerGroupHeartbeatResponseData heartbeat(
             RawClient client, String id, int epoch, @Nullable List<String> topics) throws IOException {
-        var request = new ConsumerGroupHeartbeatRequestData()
-                .setGroupId("unseen")
-                .setMemberId(id)
-                .setMemberEpoch(epoch)
+        var request = (epoch == 0 ? consumerJoin("unseen", id) : renewal("unseen", id, epoch))
                 .setSubscribedTopicNames(topics);
         var response = client.call(request, 1, ConsumerGroupHeartbeatResponseData.class);
         assertError(Errors.NONE, response.errorCode());

@@ -67,4 +67,10 @@ public interface FileIo {
      */
     @Nullable
     Closeable tryLock(Path path) throws IOException;
+
+    /**
+     * From now on, reads ahead of readers of uncached data and bounds their part of the page cache. Call it after
+     * recovery, which has no other readers to protect and should not wait for the native linker.
+     */
+    default void manageColdReads() {}
 }

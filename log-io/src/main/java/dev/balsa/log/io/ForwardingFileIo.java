@@ -79,4 +79,9 @@ public abstract class ForwardingFileIo implements FileIo {
     public @Nullable Closeable tryLock(Path path) throws IOException {
         return disk.tryLock(path);
     }
+
+    @Override
+    public void manageColdReads() {
+        disk.manageColdReads();
+    }
 }

@@ -7,32 +7,41 @@ import java.nio.file.Path;
 
 /** A {@link FileHandle} backed by a {@link FileChannel}. */
 final class NioFileHandle implements FileHandle {
+    /** The JDK copies a heap buffer to a direct one of the same size, which each thread then keeps. */
+    private static final int MAX_HEAP_TRANSFER_BYTES = 1 << 20;
+
     private final FileChannel channel;
     private final Path path;
     private final PageCache cache;
+    private final ColdWindows windows;
 
-    NioFileHandle(FileChannel channel, Path path, PageCache cache) {
+    NioFileHandle(FileChannel channel, Path path, PageCache cache, ColdWindows windows) {
         this.channel = channel;
         this.path = path;
         this.cache = cache;
+        this.windows = windows;
     }
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
         long at = position;
         while (source.hasRemaining()) {
-            at += channel.write(source, at);
+            int count = channel.write(part(source), at);
+            source.position(source.position() + count);
+            at += count;
         }
     }
 
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
+        windows.beforeRead(path, this, position, target.remaining());
         int total = 0;
         while (target.hasRemaining()) {
-            int count = channel.read(target, position + total);
+            int count = channel.read(part(target), position + total);
             if (count < 0) {
                 break;
             }
+            target.position(target.position() + count);
             total += count;
         }
         return total;
@@ -71,5 +80,11 @@ final class NioFileHandle implements FileHandle {
     @Override
     public void close() throws IOException {
         channel.close();
+    }
+
+    private static ByteBuffer part(ByteBuffer buffer) {
+        return buffer.isDirect()
+                ? buffer.slice()
+                : buffer.slice(buffer.position(), Math.min(buffer.remaining(), MAX_HEAP_TRANSFER_BYTES));
     }
 }

@@ -35,6 +35,7 @@ public final class NioFileIo implements FileIo {
     private final Map<Path, FileStore> fileSystems = new ConcurrentHashMap<>();
 
     private final PageCache cache;
+    private final ColdWindows windows;
     private final @Nullable OpenOption directIo;
 
     /** Uses direct I/O and page cache control if the platform has them, and buffered I/O otherwise. */
@@ -44,6 +45,7 @@ public final class NioFileIo implements FileIo {
 
     NioFileIo(PageCache cache, @Nullable OpenOption directIo) {
         this.cache = cache;
+        this.windows = new ColdWindows(cache);
         this.directIo = directIo;
     }
 
@@ -87,7 +89,7 @@ public final class NioFileIo implements FileIo {
     }
 
     private FileHandle openChannel(Path path, OpenOption... options) throws IOException {
-        return new NioFileHandle(openWaiting(path, options), path, cache);
+        return new NioFileHandle(openWaiting(path, options), path, cache, windows);
     }
 
     private static FileChannel openWaiting(Path path, OpenOption... options) throws IOException {
@@ -210,5 +212,11 @@ public final class NioFileIo implements FileIo {
             holder.close();
             locked.remove(key);
         };
+    }
+
+    @Override
+    public void manageColdReads() {
+        // The heap follows the memory of the machine or container.
+        windows.setBudget(Runtime.getRuntime().maxMemory() / 4);
     }
 }

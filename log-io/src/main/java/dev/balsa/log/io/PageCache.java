@@ -1,27 +1,34 @@
 package dev.balsa.log.io;
 
+import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SymbolLookup;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /** Controls the Linux page cache through libc, since the JDK has no API for it. A no-op elsewhere. Thread-safe. */
-final class PageCache {
+final class PageCache implements ColdWindows.Pages {
     private static final int O_RDONLY = 0;
+    private static final int POSIX_FADV_WILLNEED = 3;
     private static final int POSIX_FADV_DONTNEED = 4;
     private static final int SYNC_FILE_RANGE_WRITE = 2;
+
+    /** Linux shortens a larger request to the device's read-ahead size, of which this is the default. */
+    private static final long PREFETCH_BYTES = 128 << 10;
 
     private final SymbolLookup symbols;
 
     /** Linked lazily, which saves 100 ms at startup. */
     private @Nullable Libc libc;
 
-    private boolean supported;
+    private volatile boolean supported;
 
     PageCache() {
         this(
@@ -69,9 +76,42 @@ final class PageCache {
     void drop(Path path, long size) {
         long bytes = size - size % FileIo.BLOCK_BYTES;
         if (bytes > 0) { // A length of 0 would mean the whole file.
-            withDescriptor(path, (library, descriptor) -> {
-                int unusedResult = (int) library.fadvise.invokeExact(descriptor, 0L, bytes, POSIX_FADV_DONTNEED);
-            });
+            evict(path, 0, bytes);
+        }
+    }
+
+    @Override
+    public void evict(Path path, long position, long bytes) {
+        withDescriptor(path, (library, descriptor) -> {
+            int unusedResult = (int) library.fadvise.invokeExact(descriptor, position, bytes, POSIX_FADV_DONTNEED);
+        });
+    }
+
+    @Override
+    public void prefetch(Path path, long position, long bytes) {
+        withDescriptor(path, (library, descriptor) -> {
+            for (long at = position; at < position + bytes; at += PREFETCH_BYTES) {
+                int unusedResult =
+                        (int) library.fadvise.invokeExact(descriptor, at, PREFETCH_BYTES, POSIX_FADV_WILLNEED);
+            }
+        });
+    }
+
+    /** Maps through a read-only channel, since a writable one would extend a file that was truncated meanwhile. */
+    @Override
+    public boolean isCached(Path path, long position, long bytes) {
+        if (!supported) {
+            return true;
+        }
+        try (FileChannel channel = FileChannel.open(path);
+                Arena arena = Arena.ofConfined()) {
+            MemorySegment range = channel.map(FileChannel.MapMode.READ_ONLY, position, bytes, arena);
+            // Two samples, since the kernel reclaims single pages. Its own read-ahead may have reached the first half.
+            return range.asSlice(bytes - 1).isLoaded()
+                    || range.asSlice(bytes * 3 / 4, 1).isLoaded();
+        } catch (IOException unknown) {
+            // The file is gone or shorter, cannot be mapped, or no descriptor is free.
+            return true;
         }
     }
 

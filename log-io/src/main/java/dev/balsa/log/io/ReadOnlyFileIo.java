@@ -12,6 +12,7 @@ import java.util.List;
 public final class ReadOnlyFileIo implements FileIo {
     private final NioFileIo delegate = new NioFileIo();
     private final PageCache cache = new PageCache();
+    private final ColdWindows windows = new ColdWindows(cache);
 
     private static final class Handle implements FileHandle {
         private final FileHandle file;
@@ -57,7 +58,7 @@ public final class ReadOnlyFileIo implements FileIo {
 
     @Override
     public FileHandle open(Path path) throws IOException {
-        return new Handle(new NioFileHandle(FileChannel.open(path, StandardOpenOption.READ), path, cache));
+        return new Handle(new NioFileHandle(FileChannel.open(path, StandardOpenOption.READ), path, cache, windows));
     }
 
     @Override

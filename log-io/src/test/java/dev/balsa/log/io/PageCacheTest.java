@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,6 +85,33 @@ class PageCacheTest {
             file.force();
         }
         assertArrayEquals(content, Files.readAllBytes(path));
+    }
+
+    @Test
+    void aColdReaderStaysWithinItsBudgetAndAWarmOneEvictsNothing() throws Exception {
+        Path path = directory.resolve("file");
+        try (FileHandle file = new NioFileIo().create(path)) {
+            file.write(ByteBuffer.allocate(64 * SIZE_BYTES), 0);
+            file.force();
+            readWithSmallBudget(path);
+            assertEquals(file.size(), cachedBytes(path));
+            file.dropPageCache();
+            readWithSmallBudget(path);
+            long kept = cachedBytes(path);
+            assertTrue(kept <= file.size() / 2, kept + " bytes in memory");
+        }
+    }
+
+    private static void readWithSmallBudget(Path path) throws IOException {
+        PageCache cache = new PageCache();
+        ColdWindows windows = new ColdWindows(cache);
+        windows.setBudget(4L * SIZE_BYTES);
+        ByteBuffer buffer = ByteBuffer.allocate(256 << 10);
+        try (FileHandle file = new NioFileHandle(FileChannel.open(path), path, cache, windows)) {
+            for (long position = 0; position < file.size(); ) {
+                position += file.read(buffer.clear(), position);
+            }
+        }
     }
 
     private static long cachedBytes(Path path) throws IOException {

@@ -5,6 +5,8 @@ import dev.balsa.log.io.ParallelIo;
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.replica.ReplicaLog;
 import dev.balsa.log.replica.ReplicaRegistry;
+import dev.balsa.log.schedule.BackgroundScheduler;
+import dev.balsa.log.schedule.BackgroundTask;
 import dev.balsa.log.segment.SegmentPosition;
 import dev.balsa.log.write.ControlRequest;
 import dev.balsa.log.write.GroupCommit;
@@ -59,6 +61,7 @@ public final class Checkpointer {
     private final GroupCommit commit;
     private final ReplicaRegistry replicas;
     private final ParallelIo syncs;
+    private final BackgroundScheduler scheduler;
 
     private final Deque<ReplicaLog> remaining = new ArrayDeque<>();
     private final SequencedSet<ReplicaLog> requested = new LinkedHashSet<>();
@@ -70,6 +73,9 @@ public final class Checkpointer {
     private long copiedBytes;
 
     private boolean running;
+    /** The last checkpoint skipped a group for lack of disk space, so it may have freed nothing. */
+    private boolean lackedSpace;
+
     private int groupsAtStart;
     private long freeBytesAtStart;
     private boolean writebackStarted;
@@ -81,12 +87,14 @@ public final class Checkpointer {
             SegmentWriter segmentWriter,
             GroupCommit commit,
             ReplicaRegistry replicas,
-            ParallelIo syncs) {
+            ParallelIo syncs,
+            BackgroundScheduler scheduler) {
         this.journal = journal;
         this.segmentWriter = segmentWriter;
         this.commit = commit;
         this.replicas = replicas;
         this.syncs = syncs;
+        this.scheduler = scheduler;
         // A restarted broker is busy catching up, so defer the first checkpoint until another file is full.
         this.boundaryLsn = journal.isLowOnSpares() ? 0 : journal.currentFirstLsn();
     }
@@ -110,6 +118,25 @@ public final class Checkpointer {
         if (seal != null) {
             return finish(seal) ? 0 : Long.MAX_VALUE;
         }
+        boolean isUrgent = isUrgent();
+        long delayNanos = isUrgent || remaining.isEmpty() ? 0 : scheduler.delayNanos(BackgroundTask.CHECKPOINT);
+        if (delayNanos > 0) {
+            return delayNanos;
+        }
+        long startNanos = scheduler.nanos();
+        try {
+            return checkpointNextGroups();
+        } finally {
+            scheduler.onStep(BackgroundTask.CHECKPOINT, startNanos, 0, isUrgent);
+        }
+    }
+
+    /** Whether writes are waiting for journal space, or would be if the checkpoint took longer. */
+    private boolean isUrgent() {
+        return isBehindSchedule() || commit.isCongested(/* copyBytes= */ 0) || segmentWriter.isReadOnly();
+    }
+
+    private long checkpointNextGroups() throws IOException {
         int forces = 0;
         IOException full = null;
         int maxForces = FORCES_PER_STEP;
@@ -126,6 +153,7 @@ public final class Checkpointer {
             } catch (IOException failed) {
                 // This group keeps its journal files; files that only other groups need are still freed.
                 full = DiskFull.rethrowUnlessFull(failed);
+                lackedSpace = true;
             }
         }
         if (full != null) {
@@ -135,7 +163,7 @@ public final class Checkpointer {
             boolean waits = forces == 0 || inFlight.size() >= MAX_IN_FLIGHT;
             return waits ? Long.MAX_VALUE : !isBehindSchedule() ? PACE_NANOS : 0;
         }
-        if (inFlight.isEmpty()) {
+        if (inFlight.stream().noneMatch(this::delaysSeal)) {
             seal();
         }
         return Long.MAX_VALUE;
@@ -233,19 +261,21 @@ public final class Checkpointer {
                 || journal.isLowOnSpares()
                 || journal.freeDataBytes() < HEADROOM_FACTOR * bytesDuringLastCheckpoint;
         long current = journal.currentFirstLsn();
+        boolean isRetry = lackedSpace && !segmentWriter.isReadOnly();
         // Without a new file since the last checkpoint there is nothing more to free.
-        if (!isDue || journal.liveFileCount() < 2 || current == boundaryLsn) {
+        if (!isDue || journal.liveFileCount() < 2 || (current == boundaryLsn && !isRetry)) {
             return false;
         }
         // Entries that cannot go to segments are copied forward. If they fill most of the journal, each checkpoint
         // would trigger the next.
         long activity = commit.partsDone() + segmentWriter.storedBatches();
-        if (activity == activityBefore) {
+        if (activity == activityBefore && !isRetry) {
             return false;
         }
         activityBefore = activity;
         boundaryLsn = current;
         running = true;
+        lackedSpace = false;
         writebackStarted = false;
         remaining.addAll(replicas.groups());
         remaining.addAll(replicas.droppedGroups());
@@ -294,7 +324,8 @@ public final class Checkpointer {
         if (!isForced || group.pendingReset() != null) {
             storeWhatFits(group);
         }
-        if (copiedBeforeLsn > 0 && !hasSpaceToCopy(group)) {
+        if (copiedBeforeLsn > 0 && (defersCopy(group) || !hasSpaceToCopy(group))) {
+            lackedSpace |= segmentWriter.isReadOnly();
             return true;
         }
         boolean needsSync = !group.segmentState().isDurable();
@@ -322,6 +353,11 @@ public final class Checkpointer {
         }
     }
 
+    /** A large entry is usually committed by the next checkpoint, and its copy would delay all writes. */
+    private boolean defersCopy(ReplicaLog group) {
+        return group.tail().bytes() > journal.maxBodyBytes() && journal.hasFilesToFill() && !segmentWriter.isReadOnly();
+    }
+
     /** On a full disk the journal cannot grow, so copied entries must fit into its existing files. */
     private boolean hasSpaceToCopy(ReplicaLog group) {
         copiedBytes = (inFlight.isEmpty() ? 0 : copiedBytes) + group.tail().bytes();
@@ -331,6 +367,11 @@ public final class Checkpointer {
     private void submit(ControlRequest request) {
         inFlight.add(request);
         commit.enqueue(request);
+    }
+
+    /** Requested state records never cease while replicas copy segments, so only those that free a file count. */
+    private boolean delaysSeal(ControlRequest request) {
+        return !(request instanceof ControlRequest.State state) || state.group().neededLsn() < boundaryLsn;
     }
 
     private void seal() {

@@ -3,6 +3,7 @@ package dev.balsa.log.directory;
 import dev.balsa.log.io.DiskFull;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
+import dev.balsa.raft.runtime.MonotonicClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -28,6 +29,11 @@ public final class SpaceReserve {
     /** Larger steps while read-only, since no other writes compete for the disk. */
     private static final int READ_ONLY_STEP_BYTES = 8 << 20;
 
+    /** Room for a large entry in the journal and in its segment, and for one that blocks a control entry. */
+    private static final int LARGE_ENTRY_COPIES = 3;
+
+    private static final long LARGE_ENTRY_EXPIRY_NANOS = 600_000_000_000L;
+
     private final FileIo io;
     private final Path directory;
     private final Path path;
@@ -43,6 +49,10 @@ public final class SpaceReserve {
     private long nextProbeNanos;
     private volatile boolean readOnly;
     private long measuredNanos;
+    /** The largest of the recent large entries, or 0. It raises the threshold for read-only mode. */
+    private volatile long largeEntryBytes;
+
+    private volatile long largeEntryNanos;
     private volatile long usableBytes = Long.MAX_VALUE;
 
     /**
@@ -75,7 +85,7 @@ public final class SpaceReserve {
     /** Free bytes above the read-only threshold; {@link Long#MAX_VALUE} if unknown. Thread-safe. */
     public long availableBytes() {
         long usable = usableBytes;
-        return readOnly ? 0 : usable == Long.MAX_VALUE ? usable : Math.max(0, usable - reserveBytes);
+        return readOnly ? 0 : usable == Long.MAX_VALUE ? usable : Math.max(0, usable - reserveBytes - headroomBytes());
     }
 
     /** Whether more is free than a restart and the state database need. Thread-safe. */
@@ -88,8 +98,37 @@ public final class SpaceReserve {
      * to flush, which the deletion of segments waits for. Thread-safe.
      */
     public boolean hasSpaceForBlockingEntries(long queuedBytes) {
-        return usableBytes - queuedBytes - pendingBytes.getAsLong()
+        return usableBytes - queuedBytes - pendingBytes.getAsLong() - 2 * largeEntryBytes
                 >= reserveBytes * 3 / 4 - (isAllocated ? reserveBytes : 0);
+    }
+
+    /** Keeps headroom for entries of this size for a while, and enters read-only mode without it. Thread-safe. */
+    public synchronized void expectLargeEntry(int sizeBytes, long nowNanos) {
+        largeEntryBytes = Math.max(largeEntryBytes, sizeBytes);
+        largeEntryNanos = nowNanos;
+        if (usableBytes - pendingBytes.getAsLong() - headroomBytes() < reserveBytes) {
+            readOnly = true;
+        }
+    }
+
+    /** Thread-safe. */
+    public boolean hadLargeEntry(long withinNanos, MonotonicClock clock) {
+        return largeEntryBytes > 0 && clock.nanos() - largeEntryNanos < withinNanos;
+    }
+
+    /** Whether some of the headroom for large entries is left. */
+    public boolean hasHeadroom() {
+        return largeEntryBytes > 0 && !needsProbe && usableBytes > reserveBytes;
+    }
+
+    private long headroomBytes() {
+        return LARGE_ENTRY_COPIES * largeEntryBytes;
+    }
+
+    private synchronized void expireLargeEntry(long nowNanos) {
+        if (nowNanos - largeEntryNanos > LARGE_ENTRY_EXPIRY_NANOS) {
+            largeEntryBytes = 0;
+        }
     }
 
     /** Enters read-only mode and deletes the reserve, so that accepted writes can complete. */
@@ -126,11 +165,12 @@ public final class SpaceReserve {
         return CHECK_INTERVAL_NANOS;
     }
 
-    /** Returns the space that is free once the accepted entries are in segments. */
+    /** Returns the space that is free once the accepted entries are in segments, without the headroom. */
     private long measure(long nowNanos) throws IOException {
         measuredNanos = nowNanos;
         usableBytes = io.usableBytes(directory);
-        return usableBytes - pendingBytes.getAsLong();
+        expireLargeEntry(nowNanos);
+        return usableBytes - pendingBytes.getAsLong() - headroomBytes();
     }
 
     private void check(long freeBytes, long nowNanos) throws IOException {

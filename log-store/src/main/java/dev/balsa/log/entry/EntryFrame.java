@@ -39,7 +39,7 @@ public final class EntryFrame {
     public static final int HEADER_BYTES = 64;
 
     /** Format limit, above every configurable batch limit; bounds a reader's allocation for one entry. */
-    public static final int MAX_FRAME_BYTES = 16 << 20;
+    public static final int MAX_FRAME_BYTES = 80 << 20;
 
     /** Bytes of a RecordBatch v2 before its first record. */
     public static final int BATCH_HEADER_BYTES = 61;
@@ -106,7 +106,7 @@ public final class EntryFrame {
         EntryHeader header = new EntryHeader(
                 frame.length, index, term, EntryKind.DATA, baseOffset, recordCount, crc, appendTimeMs, maxTimestampMs);
         putHeader(frame, header);
-        String mismatch = batchMismatch(header, frame, HEADER_BYTES, recordCount);
+        String mismatch = batchMismatch(header, ByteBuffer.wrap(frame), HEADER_BYTES, recordCount);
         if (mismatch != null) {
             throw new IllegalArgumentException("batch for entry " + index + ": " + mismatch);
         }
@@ -126,7 +126,7 @@ public final class EntryFrame {
         }
         byte[] frame = new byte[HEADER_BYTES + payload.length];
         System.arraycopy(payload, 0, frame, HEADER_BYTES, payload.length);
-        int crc = checksum(frame, HEADER_BYTES, payload.length);
+        int crc = checksum(ByteBuffer.wrap(frame), HEADER_BYTES, payload.length);
         putHeader(
                 frame,
                 new EntryHeader(frame.length, index, term, kind, nextOffset, 0, crc, appendTimeMs, NO_TIMESTAMP));
@@ -214,17 +214,17 @@ public final class EntryFrame {
      *
      * @param frameAt where in the array the frame begins
      */
-    public static void verifyPayload(EntryHeader header, byte[] bytes, int frameAt) throws CorruptEntryException {
+    public static void verifyPayload(EntryHeader header, ByteBuffer bytes, int frameAt) throws CorruptEntryException {
         verifyPayload(header, bytes, frameAt, header.recordCount());
     }
 
     /** Like {@link #verifyPayload}, for a batch from which compaction may have removed all records but one. */
     public static void verifyCompactedPayload(EntryHeader header, byte[] bytes, int frameAt)
             throws CorruptEntryException {
-        verifyPayload(header, bytes, frameAt, 1);
+        verifyPayload(header, ByteBuffer.wrap(bytes), frameAt, 1);
     }
 
-    private static void verifyPayload(EntryHeader header, byte[] bytes, int frameAt, int minRecords)
+    private static void verifyPayload(EntryHeader header, ByteBuffer bytes, int frameAt, int minRecords)
             throws CorruptEntryException {
         boolean data = header.kind() == EntryKind.DATA;
         int from = data ? HEADER_BYTES + BATCH_CRC_FROM : HEADER_BYTES;
@@ -238,7 +238,7 @@ public final class EntryFrame {
     }
 
     private static Entry verified(EntryHeader header, byte[] frame) throws CorruptEntryException {
-        verifyPayload(header, frame, 0);
+        verifyPayload(header, ByteBuffer.wrap(frame), 0);
         EntryKind kind = header.kind();
         try {
             return new Entry(header.index(), header.term(), kind, frame, configuration(kind, frame));
@@ -270,27 +270,27 @@ public final class EntryFrame {
     }
 
     /** Describes how the batch at {@code at} contradicts the entry header, or returns null. */
-    private static @Nullable String batchMismatch(EntryHeader header, byte[] bytes, int at, int minRecords) {
+    private static @Nullable String batchMismatch(EntryHeader header, ByteBuffer bytes, int at, int minRecords) {
         int payloadBytes = header.lengthBytes() - HEADER_BYTES;
-        int batchLength = (int) INT.get(bytes, at + BATCH_LENGTH_AT);
+        int batchLength = bytes.getInt(at + BATCH_LENGTH_AT);
         if (batchLength != payloadBytes - BATCH_LENGTH_EXCLUDES) {
             return "claims a length of " + batchLength + " in " + payloadBytes + " bytes";
         }
-        byte magic = bytes[at + BATCH_MAGIC_AT];
+        byte magic = bytes.get(at + BATCH_MAGIC_AT);
         if (magic != BATCH_MAGIC) {
             return "has the unknown magic " + magic;
         }
-        if ((int) INT.get(bytes, at + BATCH_CRC_AT) != header.payloadChecksum()) {
+        if (bytes.getInt(at + BATCH_CRC_AT) != header.payloadChecksum()) {
             return "CRC differs from the entry header's";
         }
-        long baseOffset = (long) LONG.get(bytes, at + BATCH_BASE_OFFSET_AT);
-        int epoch = (int) INT.get(bytes, at + BATCH_EPOCH_AT);
+        long baseOffset = bytes.getLong(at + BATCH_BASE_OFFSET_AT);
+        int epoch = bytes.getInt(at + BATCH_EPOCH_AT);
         if (baseOffset != header.baseOffset() || epoch != header.term()) {
             return "has base offset " + baseOffset + " and leader epoch " + epoch + ", not those of the entry's header";
         }
         int claimed = header.recordCount();
-        int records = (int) INT.get(bytes, at + BATCH_RECORD_COUNT_AT);
-        int lastOffsetDelta = (int) INT.get(bytes, at + BATCH_LAST_OFFSET_DELTA_AT);
+        int records = bytes.getInt(at + BATCH_RECORD_COUNT_AT);
+        int lastOffsetDelta = bytes.getInt(at + BATCH_LAST_OFFSET_DELTA_AT);
         if (records < minRecords || records > claimed || lastOffsetDelta != claimed - 1) {
             return "has " + records + " records up to offset delta " + lastOffsetDelta + ", its entry's header claims "
                     + claimed;
@@ -304,9 +304,9 @@ public final class EntryFrame {
                 : null;
     }
 
-    private static int checksum(byte[] bytes, int from, int length) {
+    private static int checksum(ByteBuffer bytes, int from, int length) {
         CRC32C crc = new CRC32C();
-        crc.update(bytes, from, length);
+        crc.update(bytes.slice(from, length));
         return (int) crc.getValue();
     }
 }

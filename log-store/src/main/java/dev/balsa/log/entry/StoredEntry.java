@@ -4,10 +4,9 @@ import dev.balsa.raft.log.Entry;
 import java.nio.ByteBuffer;
 
 /**
- * A verified entry that may share its array with others.
+ * A verified entry that may share its buffer with others.
  *
- * @param payload a view from position 0 to the limit; must not be modified. Array-backed, because protobuf passes an
- *     array through but copies other buffers in 4 KiB chunks
+ * @param payload a view from position 0 to the limit; must not be modified. It may be direct.
  */
 public record StoredEntry(EntryHeader header, ByteBuffer payload) {
     public static StoredEntry of(Entry entry) {

@@ -1,5 +1,6 @@
 package dev.balsa.log.journal;
 
+import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -7,7 +8,7 @@ import java.nio.ByteBuffer;
 final class FrameReader {
     private final long owner;
     private final ByteBuffer chunk;
-    private byte[] body = new byte[0];
+    private byte[] reused = new byte[0];
 
     /** @param chunk a buffer from {@link FileScan#allocateChunk} */
     FrameReader(long owner, ByteBuffer chunk) {
@@ -32,8 +33,9 @@ final class FrameReader {
     ByteBuffer intactBody(ScannedFrame frame) throws IOException {
         JournalBlock.FrameHeader header = frame.header();
         int bodyLength = header.bodyLength();
-        if (body.length < bodyLength) {
-            body = new byte[bodyLength];
+        byte[] body = reused.length < bodyLength ? new byte[bodyLength] : reused;
+        if (body.length <= Entry.MAX_REGULAR_BYTES) {
+            reused = body;
         }
         int block = 0;
         int length = 0;

@@ -24,7 +24,7 @@ public final class Journal implements AutoCloseable {
     /** A journal that grows on demand allocates this many bytes for each one written. */
     private static final int GROWTH_FACTOR = 4;
     /**
-     * It needs spares once 1/n of the current file is used: the largest entry takes half, and a quarter is reserved.
+     * It needs spares once 1/n of the current file is used: an entry may take half, and a quarter is reserved.
      */
     private static final int FIRST_SPARE_DIVISOR = 8;
     /** 1/n of the last file is reserved for checkpoints. */
@@ -42,6 +42,7 @@ public final class Journal implements AutoCloseable {
     private volatile JournalCounters counters = JournalCounters.NONE;
     private volatile long usedBlocksInCurrent;
     private volatile long position;
+    private volatile boolean isWriteWaiting;
 
     /** Begins at a free block; everything before {@code nextLsn} is durable. */
     Journal(
@@ -60,7 +61,7 @@ public final class Journal implements AutoCloseable {
         // The last frame is the seal that recovery wrote; the next recovery may reuse its number.
         this.position = nextLsn - 2;
         this.previousGroups = previousGroups;
-        this.usedBlocksInCurrent = nextBlock;
+        this.usedBlocksInCurrent = usedBlocks();
     }
 
     /** Bytes that a frame's list of groups takes in its body. */
@@ -72,12 +73,12 @@ public final class Journal implements AutoCloseable {
         return RecordCodec.size(record);
     }
 
-    /** The largest body that any frame can have: recovery must be able to put it and a seal into one file. */
+    /** The largest body that fits into a regular file together with a seal. A larger one may get a larger file. */
     public int maxBodyBytes() {
         return (files.blocksPerFile() - 1) * JournalBlock.PAYLOAD_BYTES;
     }
 
-    /** The largest entry that some frame can hold. */
+    /** The entry bytes that a frame of {@link #maxBodyBytes} can hold. */
     public int maxEntryBytes() {
         return maxBodyBytes() - maxBodyBytes() / OVERHEAD_DIVISOR - JournalBlock.BYTES / 4;
     }
@@ -120,13 +121,14 @@ public final class Journal implements AutoCloseable {
      * Writes one frame and fsyncs it.
      *
      * @param groups ids of the groups that have records in the frame
-     * @param bodyBytes total size of the records and the group list; must be within {@link #capacity}
+     * @param bodyBytes total size of the records and the group list; within {@link #capacity}, unless that is
+     *     {@link #maxBodyBytes}
      * @return the frame's LSN
      */
     public long append(long[] groups, List<JournalRecord> records, int bodyBytes) throws IOException {
         int blocks = JournalBlock.blocksFor(bodyBytes);
         if (blocks > current.blockCount() - nextBlock) {
-            current = files.take(nextLsn);
+            current = files.take(nextLsn, blocks);
             nextBlock = 0;
         }
         long lsn = nextLsn;
@@ -149,9 +151,29 @@ public final class Journal implements AutoCloseable {
         position = lsn;
         previousGroups =
                 RecordCodec.groupsSize(0, groups.length) > maxBodyBytes() / OVERHEAD_DIVISOR ? NO_GROUPS : groups;
-        usedBlocksInCurrent = nextBlock;
+        usedBlocksInCurrent = usedBlocks();
         counters = counters.plusFrame(bodyBytes, (long) blocks * JournalBlock.BYTES);
+        if (bodyBytes > maxBodyBytes()) {
+            // Proves the frame durable. Recovery would otherwise copy it to a large file, for which there may be no
+            // space.
+            append(NO_GROUPS, List.of(), groupsSize(0));
+        }
         return lsn;
+    }
+
+    /** Counts a large file like a regular one with as many free blocks. */
+    private int usedBlocks() {
+        return files.blocksPerFile() - (current.blockCount() - nextBlock);
+    }
+
+    /** Records whether a write waits for capacity, which a journal that grows on demand must then add. */
+    public void setWriteWaiting(boolean isWaiting) {
+        isWriteWaiting = isWaiting;
+    }
+
+    /** Whether a write waits for a spare file. */
+    public boolean isSpareAwaited() {
+        return isWriteWaiting && isLowOnSpares();
     }
 
     /** First frame of the file that is being written. */
@@ -163,6 +185,11 @@ public final class Journal implements AutoCloseable {
     public double fill() {
         double blocks = (files.liveCount() - 1.0) * files.blocksPerFile() + usedBlocksInCurrent;
         return blocks / ((double) files.blocksPerFile() * files.targetCount());
+    }
+
+    /** Whether data can fill another file before a checkpoint has to free one. */
+    public boolean hasFilesToFill() {
+        return files.liveCount() + 2 < files.targetCount();
     }
 
     /** Whether no spare file is available for data. */
@@ -203,6 +230,7 @@ public final class Journal implements AutoCloseable {
     public boolean hasDemandForSpare() {
         long fileBytes = (long) files.blocksPerFile() * JournalBlock.BYTES;
         return files.isPreallocating()
+                || isSpareAwaited()
                 || fileCount() <= GROWTH_FACTOR * counters.writtenBytes() / fileBytes
                 || (isLowOnSpares() && usedBlocksInCurrent > files.blocksPerFile() / FIRST_SPARE_DIVISOR);
     }
@@ -220,7 +248,9 @@ public final class Journal implements AutoCloseable {
     /** Whether data writes may soon stall for lack of a spare. */
     public boolean needsSpareSoon() {
         return isLowOnSpares()
-                && (files.liveCount() > 1 || usedBlocksInCurrent > files.blocksPerFile() / URGENT_SPARE_DIVISOR);
+                && (isWriteWaiting
+                        || files.liveCount() > 1
+                        || usedBlocksInCurrent > files.blocksPerFile() / URGENT_SPARE_DIVISOR);
     }
 
     public JournalCounters counters() {

@@ -1,5 +1,6 @@
 package dev.balsa.log.journal;
 
+import dev.balsa.log.io.DiskFull;
 import dev.balsa.log.io.FileIo;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -8,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * {@link #preallocateStep} and {@link #release}.
  */
 final class JournalFiles {
+    /** A large file has 1/n of a regular one beyond its first frame, for the frames that follow. */
+    private static final int SLACK_DIVISOR = 4;
+
     private record Live(JournalFile file, long firstLsn) {}
 
     private final FileIo io;
@@ -66,14 +71,63 @@ final class JournalFiles {
         return total() > targetCount;
     }
 
-    /** Returns the next file to write, starting at {@code firstLsn}. Creates one synchronously if there is no spare. */
-    JournalFile take(long firstLsn) throws IOException {
-        JournalFile file = takeSpare();
+    /**
+     * Returns the next file to write, starting at {@code firstLsn}. Creates one synchronously if there is no spare, or
+     * if a spare has fewer than {@code minBlocks}.
+     */
+    JournalFile take(long firstLsn, int minBlocks) throws IOException {
+        JournalFile file = minBlocks > blocksPerFile ? createLarge(minBlocks) : takeSpare();
         if (file == null) {
-            file = create("extra");
+            file = create("extra", blocksPerFile, this::allocateGeneration);
         }
         addLive(file, firstLsn);
         return file;
+    }
+
+    /**
+     * A large file replaces a spare and inherits its generation, so that the later spares stay usable. On a full disk
+     * it takes the space of further spares.
+     */
+    private JournalFile createLarge(int minBlocks) throws IOException {
+        for (boolean mayGrow = !isComplete(); ; mayGrow = false) {
+            JournalFile spare = takeSpare();
+            // Counts the file meanwhile, or the background thread would create another.
+            addBeingPrepared(1);
+            if (spare != null && mayGrow) {
+                moveToEnd(spare);
+            } else if (spare != null) {
+                spare.handle().close();
+                io.delete(spare.path());
+                io.syncDirectory(directory);
+            }
+            try {
+                return create(
+                        "extra",
+                        minBlocks + blocksPerFile / SLACK_DIVISOR,
+                        spare == null ? this::allocateGeneration : spare::generation);
+            } catch (IOException e) {
+                if (!DiskFull.isCauseOf(e) || spareCount() == 0) {
+                    throw e;
+                }
+            } finally {
+                addBeingPrepared(-1);
+            }
+        }
+    }
+
+    /** Keeps a spare under a new generation, since a journal that is still growing would have to create it again. */
+    private void moveToEnd(JournalFile spare) throws IOException {
+        long generation = allocateGeneration();
+        Path path = directory.resolve(JournalFile.name(generation));
+        io.rename(spare.path(), path);
+        io.syncDirectory(directory);
+        synchronized (this) {
+            spares.addLast(new JournalFile(path, spare.handle(), generation, spare.blockCount()));
+        }
+    }
+
+    private synchronized void addBeingPrepared(int count) {
+        beingPrepared += count;
     }
 
     private synchronized @Nullable JournalFile takeSpare() {
@@ -90,14 +144,14 @@ final class JournalFiles {
         }
     }
 
-    private JournalFile create(String purpose) throws IOException {
-        FilePreallocation pending = new FilePreallocation(io, directory, purpose, owner, blocksPerFile);
+    private JournalFile create(String purpose, int blocks, LongSupplier generation) throws IOException {
+        FilePreallocation pending = new FilePreallocation(io, directory, purpose, owner, blocks);
         boolean done = false;
         try {
             while (!pending.isComplete()) {
                 pending.step();
             }
-            JournalFile file = pending.finish(allocateGeneration());
+            JournalFile file = pending.finish(generation.getAsLong());
             done = true;
             return file;
         } finally {

@@ -238,7 +238,9 @@ public final class JournalRecovery implements AutoCloseable {
         long lsn = unproven.isEmpty()
                 ? scanResult.provenLsn() + 1
                 : unproven.getFirst().lsn();
-        JournalFile fresh = files.take(lsn);
+        int unprovenBlocks =
+                unproven.stream().mapToInt(frame -> frame.header().blockCount()).sum();
+        JournalFile fresh = files.take(lsn, unprovenBlocks + 1);
         int block = 0;
         long[] groups = NO_GROUPS;
         for (ScannedFrame frame : unproven) {
@@ -262,11 +264,7 @@ public final class JournalRecovery implements AutoCloseable {
             FrameWriter writer, JournalFile file, int block, long lsn, long durableLsn, int flags, byte[] body)
             throws IOException {
         int blocks = JournalBlock.blocksFor(body.length);
-        if (block + blocks > file.blockCount()) {
-            throw new IOException("The journal frames that recovery must rewrite do not fit into one file of "
-                    + file.blockCount() * (long) JournalBlock.BYTES
-                    + " bytes: start with journal files at least as large as before");
-        }
+
         writer.begin(
                 file,
                 block,

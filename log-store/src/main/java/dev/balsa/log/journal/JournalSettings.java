@@ -3,7 +3,7 @@ package dev.balsa.log.journal;
 /**
  * Sizes of a journal.
  *
- * @param fileBytes file size, a multiple of 4 KiB; limits the frame size
+ * @param fileBytes size of a regular file, a multiple of 4 KiB
  * @param files number of files, at least 3: one to write, one to free, one in reserve
  * @param stagingBytes write buffer size, a multiple of 4 KiB
  */

@@ -94,6 +94,10 @@ public final class GroupReplay {
             case JournalRecord.LogReset ignored -> {}
             case JournalRecord.Checkpoint ignored -> {}
         }
+        if (record instanceof JournalRecord.CommitHint && tail.bytes() > Entry.MAX_RESIDENT_BYTES) {
+            // One chunk of the journal can refer to a large direct entry of every group.
+            store();
+        }
     }
 
     private void keepHigher(HardState state) {
@@ -206,7 +210,11 @@ public final class GroupReplay {
         long storedIndex = storedIndex();
         if (log != null && storedIndex > baseIndex) {
             try {
-                last.addAll(log.readFromIndex(storedIndex, 1));
+                if (log.entryBytes(storedIndex) > Entry.MAX_RESIDENT_BYTES) {
+                    unreadable = log.end().prefix().toUnreadableEntry();
+                } else {
+                    last.addAll(log.readFromIndex(storedIndex, 1));
+                }
             } catch (CorruptEntryException corrupt) {
                 // The entry, or one on the way to it, is corrupt. Peers will repair it, so do not fail the startup.
                 unreadable = log.end().prefix().toUnreadableEntry();

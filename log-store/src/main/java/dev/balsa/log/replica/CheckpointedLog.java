@@ -8,13 +8,14 @@ import dev.balsa.log.segment.SegmentPosition;
  *
  * @param baseOffset base offset of the segment that contains the checkpoint
  * @param logStartOffset log start offset as of the checkpoint
+ * @param lastIndex the last entry in the segments as of the checkpoint
  */
-public record CheckpointedLog(long baseOffset, long logStartOffset) {
+public record CheckpointedLog(long baseOffset, long logStartOffset, long lastIndex) {
     /** Nothing may be deleted. */
-    public static final CheckpointedLog NONE = new CheckpointedLog(Long.MIN_VALUE, 0);
+    public static final CheckpointedLog NONE = new CheckpointedLog(Long.MIN_VALUE, 0, 0);
 
     public static CheckpointedLog at(SegmentPosition position) {
         return new CheckpointedLog(
-                position.segmentBaseOffset(), position.prefix().control().logStartOffset());
+                position.segmentBaseOffset(), position.prefix().control().logStartOffset(), position.lastIndex());
     }
 }

@@ -50,6 +50,9 @@ public final class EntryTail {
     /** Set with the lock, read without it. */
     private final AtomicLong bytes = new AtomicLong();
 
+    /** The segments have the entries up to here. After a cancelled copy they are ahead of the journal. */
+    private long storedIndex;
+
     /** @param total counts the bytes of all tails of a store */
     public EntryTail(LongAdder total) {
         this.total = total;
@@ -59,6 +62,9 @@ public final class EntryTail {
     public synchronized void append(List<Entry> entries, long lsn, boolean areDirect) {
         long added = 0;
         for (Entry entry : entries) {
+            if (entry.index() <= storedIndex) {
+                continue;
+            }
             Slot last = slots.peekLast();
             if (last != null && entry.index() != last.entry().index() + 1) {
                 throw new IllegalStateException("entry " + entry + " cannot follow " + last.entry());
@@ -139,6 +145,7 @@ public final class EntryTail {
     }
 
     public synchronized void removeThrough(long index) {
+        storedIndex = index;
         long removed = 0;
         for (Slot first = slots.peekFirst();
                 first != null && first.entry().index() <= index;

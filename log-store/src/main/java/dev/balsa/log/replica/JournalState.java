@@ -67,6 +67,11 @@ public final class JournalState {
         }
     }
 
+    /** Follows the last part of a write. */
+    public void onWriteCompleted() {
+        log.durableWrites.setRelease(log.durableWrites.getPlain() + 1);
+    }
+
     public long lastDurableIndex() {
         return lastDurableIndex;
     }
@@ -99,6 +104,8 @@ public final class JournalState {
     public void onStateDurable(long sinceLsn, CheckpointedLog state) {
         log.tail.moveTo(sinceLsn);
         log.neededLsn = sinceLsn;
+        // Copied entries become durable with this record.
+        lastDurableIndex = Math.max(lastDurableIndex, state.lastIndex());
         log.checkpointed = state;
     }
 

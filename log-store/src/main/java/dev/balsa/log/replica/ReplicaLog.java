@@ -1,5 +1,6 @@
 package dev.balsa.log.replica;
 
+import dev.balsa.log.CompactedFile;
 import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.PartitionLog;
@@ -8,6 +9,8 @@ import dev.balsa.log.SpacePriority;
 import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.StoredEntries;
+import dev.balsa.log.schedule.BackgroundScheduler;
+import dev.balsa.log.schedule.BackgroundTask;
 import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentedLog;
 import dev.balsa.raft.log.DiskState;
@@ -23,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +50,17 @@ public final class ReplicaLog implements PartitionLog {
         /** The disk state shared by all groups of this priority. */
         DiskState disk(SpacePriority priority);
 
+        void expectLargeEntry(int sizeBytes);
+
+        boolean isDiskBusy();
+
         LogJournal journal();
+
+        BackgroundScheduler scheduler();
     }
+
+    /** Half a Raft tick: reads are retried only on ticks, but must leave time for incoming copies. */
+    private static final long CATCH_UP_TOLERANCE_NANOS = 25_000_000L;
 
     final GroupDescriptor descriptor;
     final EntryTail tail;
@@ -61,11 +74,13 @@ public final class ReplicaLog implements PartitionLog {
     // Written by the event loop.
     volatile @Nullable RecoveredLog recovered;
     volatile long committed;
+    final AtomicLong submittedWrites = new AtomicLong();
     volatile @Nullable WriterListener listener;
 
     // Written by the journal thread.
     final AtomicInteger resetCount = new AtomicInteger();
     volatile long neededLsn;
+    final AtomicLong durableWrites = new AtomicLong();
 
     // Written by the background thread.
     volatile SegmentedLog segments;
@@ -171,6 +186,16 @@ public final class ReplicaLog implements PartitionLog {
         }
     }
 
+    /** The number of writes submitted to the journal. */
+    public long submittedWrites() {
+        return submittedWrites.get();
+    }
+
+    /** The number of those writes that are durable and applied to the tail. */
+    public long durableWrites() {
+        return durableWrites.get();
+    }
+
     public int resetCount() {
         return resetCount.get();
     }
@@ -217,6 +242,20 @@ public final class ReplicaLog implements PartitionLog {
     @Override
     public List<Entry> read(long fromIndex, int maxBytes) throws IOException {
         return read(() -> segments.readFromIndex(fromIndex, maxBytes));
+    }
+
+    @Override
+    public boolean shouldCatchUpYield() {
+        return host.scheduler().delayNanos(BackgroundTask.CATCH_UP, CATCH_UP_TOLERANCE_NANOS) > 0;
+    }
+
+    @Override
+    public List<Entry> readForCatchUp(long fromIndex, int maxBytes, boolean mayYield) throws IOException {
+        long startNanos = host.scheduler().nanos();
+        List<Entry> entries = read(fromIndex, maxBytes);
+        long bytes = entries.stream().mapToLong(Entry::sizeBytes).sum();
+        host.scheduler().onStep(BackgroundTask.CATCH_UP, startNanos, bytes, /* isUrgent= */ !mayYield);
+        return entries;
     }
 
     @Override
@@ -344,6 +383,7 @@ public final class ReplicaLog implements PartitionLog {
         return segments.effectiveSegmentBytes();
     }
 
+    @Override
     public long sizeBytes() {
         return segments.sizeBytes() + compacted.prefix().sizeBytes();
     }
@@ -432,6 +472,31 @@ public final class ReplicaLog implements PartitionLog {
             requireNotMissing(offset);
             return segments.readFromOffset(offset, maxBytes);
         });
+    }
+
+    @Override
+    public long maxTimestampMs(long fromOffset) {
+        // Segments first, since records move from there to the prefix.
+        long inSegments = segments.maxTimestampMs(fromOffset);
+        return compacted.prefix().files().stream()
+                .filter(file -> file.nextOffset() > fromOffset)
+                .mapToLong(CompactedFile::maxTimestampMs)
+                .reduce(inSegments, Math::max);
+    }
+
+    @Override
+    public int termAtOffset(long offset) {
+        return segments.termAtOffset(offset);
+    }
+
+    @Override
+    public boolean isDiskBusy() {
+        return host.isDiskBusy();
+    }
+
+    @Override
+    public void expectLargeEntry(int sizeBytes) {
+        host.expectLargeEntry(sizeBytes);
     }
 
     @Override

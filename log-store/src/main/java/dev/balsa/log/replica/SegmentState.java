@@ -18,6 +18,7 @@ public final class SegmentState {
     private long unforcedBytes;
     private long directBytes;
     private boolean paused;
+    private boolean hasUnconfirmedCopy;
 
     /** The directory, its name and its meta file are synced. */
     boolean directoryDurable;
@@ -48,7 +49,7 @@ public final class SegmentState {
     /** Reports the stored index to the event loop. Without a listener, the report follows the first write. */
     public void reportStored() {
         WriterListener target = log.listener;
-        if (target != null && log.storedIndex > reportedIndex) {
+        if (target != null && !hasUnconfirmedCopy && log.storedIndex > reportedIndex) {
             reportedIndex = log.storedIndex;
             target.onStored(log, log.storedIndex);
         }
@@ -58,10 +59,29 @@ public final class SegmentState {
     public void reportStart() {
         WriterListener target = log.listener;
         SnapshotMetadata snapshot = log.snapshotMetadata();
-        if (target != null && snapshot.id().index() > reportedStartIndex) {
+        if (target != null && !hasUnconfirmedCopy && snapshot.id().index() > reportedStartIndex) {
             reportedStartIndex = snapshot.id().index();
             target.onLogStartAdvanced(log, snapshot);
         }
+    }
+
+    /**
+     * Suspends the reports to the event loop, which would evict the copied entries before it may apply them, and then
+     * read them back.
+     */
+    public void onCopyStarted() {
+        hasUnconfirmedCopy = true;
+    }
+
+    /** Resumes the reports once the copy is durable, cancelled or has failed. */
+    public void onCopyEnded() {
+        hasUnconfirmedCopy = false;
+        reportStored();
+        reportStart();
+    }
+
+    public boolean hasUnconfirmedCopy() {
+        return hasUnconfirmedCopy;
     }
 
     /** Switches to new segments that start after the snapshot. */

@@ -1,6 +1,8 @@
 package dev.balsa.log.scrub;
 
 import dev.balsa.log.replica.ReplicaLog;
+import dev.balsa.log.schedule.BackgroundScheduler;
+import dev.balsa.log.schedule.BackgroundTask;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -37,6 +39,7 @@ public final class Scrubber {
     private static final long PASS_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private final Supplier<Collection<ReplicaLog>> groups;
+    private final BackgroundScheduler scheduler;
     private final Queue<ReplicaLog> suspects = new ConcurrentLinkedQueue<>();
     private final Deque<ReplicaLog> pass = new ArrayDeque<>();
     /** Groups in this pass that had a failed read. */
@@ -49,9 +52,10 @@ public final class Scrubber {
     private long nextNanos;
     private boolean passStarted;
 
-    public Scrubber(Supplier<Collection<ReplicaLog>> groups, long startedNanos) {
+    public Scrubber(Supplier<Collection<ReplicaLog>> groups, BackgroundScheduler scheduler) {
         this.groups = groups;
-        this.nextNanos = startedNanos;
+        this.scheduler = scheduler;
+        this.nextNanos = scheduler.nanos();
     }
 
     /** Thread-safe. */
@@ -133,7 +137,14 @@ public final class Scrubber {
             nextNanos = nowNanos + PASS_NANOS;
             return PASS_NANOS;
         }
+        boolean isUrgent = urgent.contains(group);
+        long delayNanos = isUrgent ? 0 : scheduler.delayNanos(BackgroundTask.SCRUB);
+        if (delayNanos > 0) {
+            return delayNanos;
+        }
+        long startNanos = scheduler.nanos();
         long bytes = scrub(group);
+        scheduler.onStep(BackgroundTask.SCRUB, startNanos, bytes, isUrgent);
         readBytes.addAndGet(bytes);
         if (bytes == 0) {
             pass.removeFirst();

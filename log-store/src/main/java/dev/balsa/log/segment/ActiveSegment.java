@@ -35,6 +35,7 @@ final class ActiveSegment {
         this.directory = directory;
         this.path = path;
         this.stats = stats;
+        directory.activePath = path;
     }
 
     /** Creates the file of a new segment and writes its header. */

@@ -19,10 +19,13 @@ final class FrameCursor implements AutoCloseable {
     private final BufferPool buffers;
     private final Path path;
     private final OpenFiles.Lease lease;
-    private final ByteBuffer buffer;
+    private final ByteBuffer scratch;
     private final long endPosition;
     private final int chunkBytes;
 
+    private ByteBuffer buffer;
+    /** Whether the buffer backs returned entries, as opposed to being the scratch buffer. */
+    private boolean isBufferShared;
     /** File position after the buffer's last byte. */
     private long bufferEndPosition;
 
@@ -58,7 +61,8 @@ final class FrameCursor implements AutoCloseable {
         } catch (NoSuchFileException missing) {
             throw new CorruptEntryException(path, 0, "the file is missing");
         }
-        this.buffer = buffers.acquire().limit(0);
+        this.scratch = buffers.acquire().limit(0);
+        this.buffer = scratch;
     }
 
     boolean atEnd() {
@@ -67,10 +71,6 @@ final class FrameCursor implements AutoCloseable {
 
     long position() {
         return position;
-    }
-
-    long bytesToEnd() {
-        return endPosition - position;
     }
 
     /** The end position, or the file size if the file was truncated. */
@@ -89,7 +89,7 @@ final class FrameCursor implements AutoCloseable {
     /** Reads the current entry and advances. */
     Entry entry() throws IOException {
         byte[] frame = new byte[header().lengthBytes()];
-        copyTo(frame, 0);
+        copyTo(frame);
         Entry entry;
         try {
             entry = EntryFrame.ofFrame(frame);
@@ -100,32 +100,39 @@ final class FrameCursor implements AutoCloseable {
         return entry;
     }
 
-    /** Reads the current entry into {@code memory} and advances. */
-    StoredEntry entry(ReadBuffers memory) throws IOException {
+    /**
+     * Reads the current entry straight into {@code memory}, verifies it there, and advances.
+     *
+     * @param limitPosition the entries before this file position will be wanted too
+     */
+    StoredEntry entry(ReadBuffers memory, long limitPosition) throws IOException {
         EntryHeader header = header();
-        ByteBuffer target = memory.reserve(header.lengthBytes());
-        int from = target.position();
-        int at = target.arrayOffset() + from;
-        copyTo(target.array(), at);
+        int length = header.lengthBytes();
+        if (!isBufferShared || !seek(position, length)) {
+            // Batches tend to have equal sizes, so this rarely reads a part of one that does not fit.
+            long roomBytes = Math.min(limitPosition - position, FetchBufferPool.BUFFER_BYTES - EntryFrame.HEADER_BYTES);
+            long wantedBytes = Math.max(1, roomBytes / length) * length + EntryFrame.HEADER_BYTES;
+            isBufferShared = true;
+            load(memory.reserve((int) Math.min(wantedBytes, endPosition - position)), position, length);
+        }
+        int at = buffer.position();
         try {
-            EntryFrame.verifyPayload(header, target.array(), at);
+            EntryFrame.verifyPayload(header, buffer, at);
         } catch (CorruptEntryException corrupt) {
             throw new CorruptEntryException(path, position, String.valueOf(corrupt.getMessage()));
         }
-        target.position(from + header.lengthBytes());
         skip();
-        return new StoredEntry(
-                header, target.slice(from + EntryFrame.HEADER_BYTES, header.lengthBytes() - EntryFrame.HEADER_BYTES));
+        return new StoredEntry(header, buffer.slice(at + EntryFrame.HEADER_BYTES, length - EntryFrame.HEADER_BYTES));
     }
 
-    private void copyTo(byte[] target, int at) throws IOException {
+    private void copyTo(byte[] target) throws IOException {
         int length = header().lengthBytes();
         for (int done = 0; done < length; ) {
             // Consume buffered bytes first, so that nothing is read twice.
             int rest = length - done;
-            fill(position + done, position + done < bufferEndPosition ? 1 : Math.min(rest, buffer.capacity()));
+            fill(position + done, position + done < bufferEndPosition ? 1 : Math.min(rest, scratch.capacity()));
             int part = Math.min(rest, buffer.remaining());
-            buffer.get(target, at + done, part);
+            buffer.get(target, done, part);
             done += part;
         }
     }
@@ -163,7 +170,7 @@ final class FrameCursor implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        buffers.release(buffer);
+        buffers.release(scratch);
         lease.close();
     }
 
@@ -195,13 +202,25 @@ final class FrameCursor implements AutoCloseable {
 
     /** Buffers {@code bytes} bytes from file position {@code at} and positions the buffer there. */
     private void fill(long at, int bytes) throws IOException {
-        long bufferStart = bufferEndPosition - buffer.limit();
-        if (at >= bufferStart && at + bytes <= bufferEndPosition) {
-            buffer.position((int) (at - bufferStart));
-            return;
+        if (!seek(at, bytes)) {
+            long wanted = Math.min(endPosition - at, Math.max(bytes, chunkBytes));
+            isBufferShared = false;
+            load(scratch.clear().limit((int) Math.min(wanted, scratch.capacity())), at, bytes);
         }
-        long wanted = Math.min(endPosition - at, Math.max(bytes, chunkBytes));
-        buffer.clear().limit((int) Math.min(wanted, buffer.capacity()));
+    }
+
+    /** Positions the buffer at these bytes, if it holds them. */
+    private boolean seek(long at, int bytes) {
+        long bufferStart = bufferEndPosition - buffer.limit();
+        boolean isBuffered = at >= bufferStart && at + bytes <= bufferEndPosition;
+        if (isBuffered) {
+            buffer.position((int) (at - bufferStart));
+        }
+        return isBuffered;
+    }
+
+    private void load(ByteBuffer target, long at, int bytes) throws IOException {
+        buffer = target;
         int read = lease.handle().read(buffer, at);
         buffer.flip();
         bufferEndPosition = at + read;

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,6 +92,25 @@ record LogView(List<ClosedSegment> closed, @Nullable ActiveView active, SegmentP
             }
         }
         return terms;
+    }
+
+    int termAtOffset(long offset) {
+        int term = 0;
+        if (size() > 0 && offset < end.nextOffset()) {
+            for (TermStart start : termsOf(segmentForOffset(offset))) {
+                term = start.offset() <= offset ? start.term() : term;
+            }
+        }
+        return term;
+    }
+
+    long maxTimestampMs(long fromOffset) {
+        return IntStream.range(0, size())
+                .mapToObj(this::segment)
+                .filter(segment -> segment.nextOffset() > fromOffset)
+                .mapToLong(ReadableSegment::maxTimestampMs)
+                .max()
+                .orElse(-1);
     }
 
     List<ConfigurationAt> configurations() {

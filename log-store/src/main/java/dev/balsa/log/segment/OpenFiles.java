@@ -28,6 +28,8 @@ final class OpenFiles {
     private final Map<SegmentDirectory, Set<OpenFile>> byOwner = new HashMap<>();
     /** The cached files without a lease, least recently used first. */
     private final SequencedSet<OpenFile> idle = new LinkedHashSet<>();
+    /** Those of them that are no active segment. They go first, so that a scan of old segments displaces only these. */
+    private final SequencedSet<OpenFile> idleInactive = new LinkedHashSet<>();
 
     OpenFiles(FileIo io, int maxOpen) {
         this.io = io;
@@ -148,6 +150,7 @@ final class OpenFiles {
     private Lease acquire(OpenFile file) {
         if (file.leases++ == 0) {
             idle.remove(file);
+            idleInactive.remove(file);
         }
         return new Lease(file);
     }
@@ -157,13 +160,16 @@ final class OpenFiles {
             return List.of(file.handle);
         }
         idle.add(file);
+        if (!file.key.path.equals(file.key.owner.activePath)) {
+            idleInactive.add(file);
+        }
         return evict();
     }
 
     private List<FileHandle> evict() {
         List<FileHandle> unused = new ArrayList<>();
         while (files.size() > maxOpen && !idle.isEmpty()) {
-            invalidate(idle.getFirst(), unused);
+            invalidate((idleInactive.isEmpty() ? idle : idleInactive).getFirst(), unused);
         }
         return unused;
     }
@@ -174,6 +180,7 @@ final class OpenFiles {
         byOwner.computeIfPresent(file.key.owner, (_, owned) -> owned.remove(file) && owned.isEmpty() ? null : owned);
         if (file.leases == 0) {
             idle.remove(file);
+            idleInactive.remove(file);
             unused.add(file.handle);
         }
     }

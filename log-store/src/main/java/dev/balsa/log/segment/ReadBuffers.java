@@ -9,29 +9,24 @@ final class ReadBuffers {
     /** A pooled buffer is used only if at least 1/n of it will be filled, since a slow client may pin it for long. */
     private static final int MIN_FILL_DIVISOR = 4;
 
-    private final BufferPool pool;
+    private final FetchBufferPool pool;
     private final List<ByteBuffer> acquired = new ArrayList<>();
-    private long expectedBytes;
 
-    /** @param expectedBytes estimated total size of the read */
-    ReadBuffers(BufferPool pool, long expectedBytes) {
+    ReadBuffers(FetchBufferPool pool) {
         this.pool = pool;
-        this.expectedBytes = expectedBytes;
     }
 
-    /** Returns an array-backed buffer with at least {@code bytes} remaining. */
+    /** Returns a buffer of exactly this size. */
     ByteBuffer reserve(int bytes) {
-        long leftBytes = expectedBytes;
-        expectedBytes -= bytes;
-        if (!acquired.isEmpty() && acquired.getLast().remaining() >= bytes) {
-            return acquired.getLast();
+        if (acquired.isEmpty() || acquired.getLast().remaining() < bytes) {
+            if (bytes > FetchBufferPool.BUFFER_BYTES || bytes < FetchBufferPool.BUFFER_BYTES / MIN_FILL_DIVISOR) {
+                return ByteBuffer.allocate(bytes);
+            }
+            acquired.add(pool.acquire());
         }
-        if (bytes > pool.bufferBytes() || leftBytes < pool.bufferBytes() / MIN_FILL_DIVISOR) {
-            return ByteBuffer.allocate(bytes);
-        }
-        ByteBuffer next = pool.acquire();
-        acquired.add(next);
-        return next;
+        ByteBuffer pooled = acquired.getLast();
+        int from = pooled.position();
+        return pooled.position(from + bytes).slice(from, bytes);
     }
 
     /** Returns the buffers to the pool; the entries must no longer be in use. */

@@ -29,6 +29,9 @@ final class SegmentDirectory {
     /** Whether written data is expected to be read, and should stay in the page cache. */
     volatile boolean servesReaders = true;
 
+    /** The file of the active segment, which the writer and tailing consumers use. */
+    volatile @Nullable Path activePath;
+
     SegmentDirectory(SegmentPool pool, Path path) {
         this.pool = pool;
         this.io = pool.io;

@@ -13,10 +13,6 @@ public final class SegmentPool implements AutoCloseable {
     private static final int READ_BUFFER_BYTES = 256 << 10;
     private static final int SPARE_READ_BUFFERS = 8;
 
-    /** The consumer's default fetch size per partition. */
-    private static final int FETCH_BUFFER_BYTES = 1 << 20;
-
-    private static final int SPARE_FETCH_BUFFERS = 8;
     private static final int MIN_WRITE_BUFFER_BYTES = 64 << 10;
     private static final int MAX_WRITE_BUFFER_BYTES = 1 << 20;
     private static final int SPARE_WRITE_BUFFERS = 2;
@@ -27,9 +23,7 @@ public final class SegmentPool implements AutoCloseable {
     final IndexCache indexes;
     final BufferPool readBuffers = BufferPool.direct(READ_BUFFER_BYTES, SPARE_READ_BUFFERS);
 
-    /** Buffers for fetch responses. */
-    final BufferPool fetchBuffers = BufferPool.heap(FETCH_BUFFER_BYTES, SPARE_FETCH_BUFFERS);
-
+    final FetchBufferPool fetchBuffers = new FetchBufferPool();
     final BufferPool writeBuffers;
 
     final UnforcedLogs unforced;

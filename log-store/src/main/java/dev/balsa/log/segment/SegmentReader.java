@@ -3,6 +3,7 @@ package dev.balsa.log.segment;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.entry.StoredEntries;
+import dev.balsa.log.io.ParallelIo;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
@@ -26,6 +27,16 @@ final class SegmentReader {
 
     /** Entries from {@code index} on, which the segment must hold, up to its end or {@code maxBytes}, at least one. */
     List<Entry> fromIndex(ReadableSegment segment, long index, int maxBytes) throws IOException {
+        return atIndex(segment, index, maxBytes, cursor -> read(cursor, maxBytes, cursor::entry));
+    }
+
+    /** The size of an entry that the segment holds. */
+    int entryBytes(ReadableSegment segment, long index) throws IOException {
+        return atIndex(segment, index, 0, cursor -> cursor.header().lengthBytes());
+    }
+
+    private <T> T atIndex(ReadableSegment segment, long index, int maxBytes, ParallelIo.Task<FrameCursor, T> task)
+            throws IOException {
         SparseIndex rows = rows(segment);
         int row = rows.rowForIndex(index, rowCount(segment, rows));
         boolean covered = rowCount(segment, rows) > 0 && rows.index(row) <= index;
@@ -33,7 +44,7 @@ final class SegmentReader {
             while (cursor.header().index() < index) {
                 cursor.skip();
             }
-            return read(cursor, maxBytes, cursor::entry);
+            return task.apply(cursor);
         }
     }
 
@@ -42,12 +53,14 @@ final class SegmentReader {
         SparseIndex rows = rows(segment);
         int row = rows.rowForOffset(offset, rowCount(segment, rows));
         boolean covered = rowCount(segment, rows) > 0 && rows.offset(row) <= offset;
-        try (FrameCursor cursor = cursor(segment, rows, covered ? row : -1, maxBytes)) {
+        try (FrameCursor cursor = cursor(segment, rows, covered ? row : -1, 0)) {
             while (cursor.header().nextOffset() <= offset) {
                 cursor.skip();
             }
-            ReadBuffers memory = new ReadBuffers(directory.pool.fetchBuffers, Math.min(maxBytes, cursor.bytesToEnd()));
-            return new StoredEntries(read(cursor, maxBytes, () -> cursor.entry(memory)), memory::release);
+            ReadBuffers memory = new ReadBuffers(directory.pool.fetchBuffers);
+            long limitPosition = cursor.position() + maxBytes;
+            return new StoredEntries(
+                    read(cursor, maxBytes, () -> cursor.entry(memory, limitPosition)), memory::release);
         }
     }
 

@@ -506,6 +506,25 @@ public final class SegmentedLog implements AutoCloseable {
         return reader.offsetForTimestamp(readable(), timestampMs, fromOffset);
     }
 
+    /** Reads the size of an entry that is in the segments. */
+    public int entryBytes(long index) throws IOException {
+        try {
+            return reader.entryBytes(readable().segmentForIndex(index), index);
+        } catch (IOException unreadable) {
+            throw reader.translateFailure(unreadable, false, "entry " + index);
+        }
+    }
+
+    /** The largest timestamp in the segments that end after an offset, or -1. */
+    public long maxTimestampMs(long fromOffset) {
+        return view.maxTimestampMs(fromOffset);
+    }
+
+    /** The term of the record at an offset, or 0 if it is in no segment. */
+    public int termAtOffset(long offset) {
+        return view.termAtOffset(offset);
+    }
+
     /** Releases the files; unsynced data may be lost. Reads in flight complete normally. */
     @Override
     public void close() throws IOException {

@@ -6,6 +6,7 @@ import dev.balsa.log.directory.SpaceReserve;
 import dev.balsa.log.io.DiskFull;
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.scrub.Scrubber;
+import dev.balsa.log.write.SegmentCopier;
 import dev.balsa.log.write.SegmentWriter;
 import dev.balsa.log.write.StoreFailure;
 import java.io.IOException;
@@ -31,6 +32,7 @@ final class BackgroundWork {
     private final Journal journal;
     private final SegmentWriter segmentWriter;
     private final Checkpointer checkpointer;
+    private final SegmentCopier copier;
     private final GroupRemoval removal;
     private final SpaceReserve reserve;
     private final Scrubber scrubber;
@@ -47,6 +49,7 @@ final class BackgroundWork {
             Journal journal,
             SegmentWriter segmentWriter,
             Checkpointer checkpointer,
+            SegmentCopier copier,
             GroupRemoval removal,
             SpaceReserve reserve,
             Scrubber scrubber,
@@ -58,6 +61,7 @@ final class BackgroundWork {
         this.journal = journal;
         this.segmentWriter = segmentWriter;
         this.checkpointer = checkpointer;
+        this.copier = copier;
         this.removal = removal;
         this.reserve = reserve;
         this.scrubber = scrubber;
@@ -97,8 +101,13 @@ final class BackgroundWork {
         wait = Math.min(wait, attempt(() -> removal.step() ? 0 : Long.MAX_VALUE));
         wait = Math.min(wait, attempt(() -> store(nowNanos)));
         wait = Math.min(wait, attempt(checkpointer::step));
+        wait = Math.min(wait, attempt(copier::step));
         wait = Math.min(wait, attempt(() -> scrubber.step(nowNanos)));
         wait = Math.min(wait, attempt(() -> prepareFiles(nowNanos)));
+        if (segmentWriter.hasBacklog()) {
+            // A checkpoint queues groups without waking this thread.
+            wait = Math.min(wait, SegmentWriter.ROUND_NANOS);
+        }
         if (hasPrepared) {
             hasPrepared = false;
             wakeJournal.run();
@@ -149,7 +158,7 @@ final class BackgroundWork {
 
     private long prepareFiles(long nowNanos) throws IOException {
         hasPrepared |= journal.recycleFreed();
-        if (reserve.isReadOnly()) {
+        if (reserve.isReadOnly() && !(journal.isSpareAwaited() && reserve.hasHeadroom())) {
             // Free space goes to the reserve first, since only the reserve ends read-only mode.
             hasPrepared |= journal.abortPreallocation();
             return SPACE_RETRY_NANOS;
@@ -162,7 +171,7 @@ final class BackgroundWork {
             hasPrepared = true;
             nextSpareStepNanos = nowNanos + bytes * TimeUnit.SECONDS.toNanos(1) / SPARE_BYTES_PER_SECOND;
         }
-        return Math.max(0, nextSpareStepNanos - nowNanos);
+        return journal.isSpareAwaited() ? 0 : Math.max(0, nextSpareStepNanos - nowNanos);
     }
 
     private long fail(Throwable reason) {

@@ -25,6 +25,7 @@ import dev.balsa.log.recovery.GroupReplay;
 import dev.balsa.log.recovery.RecoveredStore;
 import dev.balsa.log.replica.ReplicaLog;
 import dev.balsa.log.replica.ReplicaRegistry;
+import dev.balsa.log.schedule.BackgroundScheduler;
 import dev.balsa.log.scrub.Scrubber;
 import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.log.segment.SegmentPool;
@@ -32,6 +33,7 @@ import dev.balsa.log.write.ControlRequest;
 import dev.balsa.log.write.DirectSegmentWrites;
 import dev.balsa.log.write.DirectWriteSyncer;
 import dev.balsa.log.write.GroupCommit;
+import dev.balsa.log.write.SegmentCopier;
 import dev.balsa.log.write.SegmentWriter;
 import dev.balsa.log.write.StoreFailure;
 import dev.balsa.log.write.StoreWriter;
@@ -57,6 +59,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +84,9 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
      */
     private static final int IO_PARALLELISM = 8;
 
+    /** The time that a working disk may need for the large entries in its queue. */
+    private static final long LARGE_WRITE_NANOS = 10_000_000_000L;
+
     private static final int STAGING_BYTES = 4 << 20;
 
     private final StoreLayout layout;
@@ -88,6 +94,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     private final Journal journal;
     private final long recoveredPosition;
     private final MonotonicClock clock;
+    private final BackgroundScheduler scheduler;
     private final RecoveryReport report;
 
     private final StoreFailure failure = new StoreFailure();
@@ -98,6 +105,8 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     private final GroupCommit commit;
     private final SegmentWriter segmentWriter;
     private final Checkpointer checkpointer;
+    private final SegmentCopier copier;
+    private final AtomicLong copyBytes = new AtomicLong();
     private final GroupRemoval removal;
     private final SpaceReserve reserve;
     private final SyncGauge syncs;
@@ -117,11 +126,13 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
             FileIo io,
             LogStoreSettings settings,
             MonotonicClock clock,
+            BackgroundScheduler scheduler,
             RecoveredStore opened,
             ParallelIo checkpoints,
             ParallelIo directSyncs)
             throws IOException {
         this.clock = clock;
+        this.scheduler = scheduler;
         this.layout = opened.layout();
         this.pool = opened.pool();
         this.journal = opened.journal();
@@ -130,7 +141,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         this.tailBytes = opened.tailBytes();
         this.recoveredVoters = opened.voters();
         this.replicas = new ReplicaRegistry(io, layout, pool, tailBytes, host);
-        this.reserve = new SpaceReserve(io, layout.root(), settings.reserveBytes() / 2, tailBytes::sum);
+        this.reserve = new SpaceReserve(io, layout.root(), settings.reserveBytes() / 2, this::unstoredBytes);
         this.journalFileBytes = settings.journalFileBytes();
         this.segmentWriter = new SegmentWriter(
                 new SegmentCallbacks(checkpoints),
@@ -143,6 +154,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                 settings.queueBytes(),
                 settings.memoryBytes(),
                 syncs,
+                scheduler,
                 new DirectSegmentWrites(
                         settings.minDirectFrameBytes(),
                         settings.minDirectGroupBytes(),
@@ -151,13 +163,21 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                 new BackgroundCallbacks(),
                 tailBytes,
                 this::wakeJournal);
-        this.checkpointer = new Checkpointer(journal, segmentWriter, commit, replicas, checkpoints);
+        this.checkpointer = new Checkpointer(journal, segmentWriter, commit, replicas, checkpoints, scheduler);
+        this.copier = new SegmentCopier(
+                segmentWriter,
+                scheduler,
+                new CopyHost(),
+                settings.copyMinLagBytes(),
+                settings.maxCopyBytes(),
+                copyBytes);
         this.removal = new GroupRemoval(replicas, commit, segmentWriter);
-        this.scrubber = new Scrubber(replicas::groups, clock.nanos());
+        this.scrubber = new Scrubber(replicas::groups, scheduler);
         this.background = new BackgroundWork(
                 journal,
                 segmentWriter,
                 checkpointer,
+                copier,
                 removal,
                 reserve,
                 scrubber,
@@ -186,6 +206,27 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
             }
         }
         this.recoveredGroups = List.copyOf(replicas.groups());
+    }
+
+    private long unstoredBytes() {
+        return tailBytes.sum() + copyBytes.get();
+    }
+
+    private final class CopyHost implements SegmentCopier.Host {
+        @Override
+        public boolean isOpen() {
+            return health() == StoreHealth.OPEN;
+        }
+
+        @Override
+        public void requestCheckpoint(ReplicaLog group) {
+            checkpointer.request(group);
+        }
+
+        @Override
+        public void wake() {
+            wakeBackground();
+        }
     }
 
     private final class BackgroundCallbacks implements GroupCommit.Background {
@@ -250,10 +291,22 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
      * @throws IOException if the directory is unformatted, inaccessible or inconsistent with the journal
      */
     public static JournaledLogStore open(FileIo io, Path directory, LogStoreSettings settings) throws IOException {
+        return open(io, directory, settings, new BackgroundScheduler(System::nanoTime));
+    }
+
+    /** Opens one of several directories that share a scheduler. */
+    public static JournaledLogStore open(
+            FileIo io, Path directory, LogStoreSettings settings, BackgroundScheduler scheduler) throws IOException {
         ParallelIo ioThreads = new ParallelIo(IO_PARALLELISM);
         RecoveredStore opened = recover(io, directory, settings, ParallelIo.perProcessor(), ioThreads);
         JournaledLogStore store = new JournaledLogStore(
-                io, settings, System::nanoTime, opened, ioThreads, new ParallelIo(DirectWriteSyncer.PARALLELISM));
+                io,
+                settings,
+                System::nanoTime,
+                scheduler,
+                opened,
+                ioThreads,
+                new ParallelIo(DirectWriteSyncer.PARALLELISM));
         store.startThreads(directory);
         return store;
     }
@@ -264,9 +317,22 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
      */
     public static JournaledLogStore openManual(
             FileIo io, Path directory, LogStoreSettings settings, MonotonicClock clock) throws IOException {
+        return openManual(io, directory, settings, clock, new BackgroundScheduler(clock));
+    }
+
+    /** Opens one of several directories that share a scheduler, without threads. */
+    public static JournaledLogStore openManual(
+            FileIo io, Path directory, LogStoreSettings settings, MonotonicClock clock, BackgroundScheduler scheduler)
+            throws IOException {
         ParallelIo sequential = ParallelIo.sequential();
         return new JournaledLogStore(
-                io, settings, clock, recover(io, directory, settings, sequential, sequential), sequential, sequential);
+                io,
+                settings,
+                clock,
+                scheduler,
+                recover(io, directory, settings, sequential, sequential),
+                sequential,
+                sequential);
     }
 
     private static RecoveredStore recover(
@@ -334,8 +400,23 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         }
 
         @Override
+        public boolean isDiskBusy() {
+            return reserve.hadLargeEntry(LARGE_WRITE_NANOS, clock) && syncs.nanos() < LARGE_WRITE_NANOS;
+        }
+
+        @Override
+        public void expectLargeEntry(int sizeBytes) {
+            reserve.expectLargeEntry(sizeBytes, clock.nanos());
+        }
+
+        @Override
         public LogJournal journal() {
             return JournaledLogStore.this;
+        }
+
+        @Override
+        public BackgroundScheduler scheduler() {
+            return scheduler;
         }
 
         @Override
@@ -357,8 +438,8 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                 return DiskState.Capacity.AVAILABLE;
             }
             // A write that waits for a new journal file would block the commands that free space.
-            boolean fitsJournal =
-                    !commit.isCongested() && (!journal.lacksSpare() || journal.freeDataBytes() >= MAX_BLOCKING_BYTES);
+            boolean fitsJournal = !commit.isCongested(copyBytes.get())
+                    && (!journal.lacksSpare() || journal.freeDataBytes() >= MAX_BLOCKING_BYTES);
             return fitsJournal
                             && hasReserveFor(SpacePriority.HIGH)
                             && reserve.hasSpaceForBlockingEntries(commit.queuedBytes())
@@ -394,6 +475,11 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
     /** Groups recovered at startup, metadata group first. */
     public List<GroupLog> groups() {
         return recoveredGroups;
+    }
+
+    @Override
+    public List<PartitionLog> logs() {
+        return List.copyOf(replicas.groups());
     }
 
     @Override
@@ -460,7 +546,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
 
     @Override
     public LogWriter openWriter(WriterListener listener) {
-        StoreWriter writer = new StoreWriter(commit, listener);
+        StoreWriter writer = new StoreWriter(commit, copier, listener);
         failure.add(writer);
         return writer;
     }
@@ -499,7 +585,8 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
                 commit.queuedBytes(),
                 tailBytes.sum(),
                 scrubber.readBytes(),
-                scrubber.passes());
+                scrubber.passes(),
+                copier.copiedBytes());
     }
 
     @Override
@@ -510,7 +597,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         if (reserve.isReadOnly()) {
             return StoreHealth.READ_ONLY;
         }
-        return commit.isCongested() ? StoreHealth.CONGESTED : StoreHealth.OPEN;
+        return commit.isCongested(copyBytes.get()) ? StoreHealth.CONGESTED : StoreHealth.OPEN;
     }
 
     @Override
@@ -545,7 +632,7 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
         return commit.probeSync();
     }
 
-    /** Returns null if there is no such group. Thread-safe. */
+    @Override
     public @Nullable PartitionLog log(RaftGroupId group) {
         return replicas.get(group);
     }

@@ -5,9 +5,8 @@ import dev.balsa.log.journal.FramePriority;
 import dev.balsa.log.journal.Journal;
 import dev.balsa.log.journal.JournalRecord;
 import dev.balsa.log.replica.ReplicaLog;
+import dev.balsa.log.schedule.BackgroundScheduler;
 import dev.balsa.log.segment.LogPrefix;
-import dev.balsa.raft.core.Persist;
-import dev.balsa.raft.log.Entry;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,6 +56,7 @@ public final class GroupCommit {
     private final Journal journal;
     private final StoreFailure failure;
     private final SyncGauge syncs;
+    private final BackgroundScheduler scheduler;
     private final Background background;
     private final Runnable wakeJournal;
     private final long queueBytes;
@@ -68,6 +68,8 @@ public final class GroupCommit {
     private final Queue<CompletableFuture<Void>> drained = new ConcurrentLinkedQueue<>();
     private final AtomicReference<@Nullable CompletableFuture<Void>> syncProbe = new AtomicReference<>();
     private final AtomicLong queuedBytes = new AtomicLong();
+    /** Leaves out large entries: several leaders can send one at the same moment, before backpressure applies. */
+    private final AtomicLong regularBytes = new AtomicLong();
     /** Number of queued writes without data. A vote must not be blocked by an earlier batch that lacks space. */
     private final AtomicLong waitingControl = new AtomicLong();
 
@@ -98,6 +100,7 @@ public final class GroupCommit {
             long queueBytes,
             long memoryBytes,
             SyncGauge syncs,
+            BackgroundScheduler scheduler,
             DirectSegmentWrites directWrites,
             StoreFailure failure,
             Background background,
@@ -106,6 +109,7 @@ public final class GroupCommit {
         this.journal = journal;
         this.failure = failure;
         this.syncs = syncs;
+        this.scheduler = scheduler;
         this.background = background;
         this.tailBytes = tailBytes;
         this.wakeJournal = wakeJournal;
@@ -117,22 +121,12 @@ public final class GroupCommit {
 
     // ---- any thread ----
 
-    /** Rejects entries too large for any frame. */
-    void checkSize(ReplicaLog group, Persist write) {
-        int maxBytes = journal.maxEntryBytes();
-        for (Entry entry : write.entries()) {
-            if (entry.sizeBytes() > maxBytes) {
-                throw new IllegalArgumentException(group + ": entry " + entry + " of " + entry.sizeBytes()
-                        + " bytes exceeds the journal's maximum entry size of " + maxBytes);
-            }
-        }
-    }
-
     public void enqueue(PendingWrite write) {
         if (failure.hasFailed()) {
             return;
         }
-        long queued = queuedBytes.addAndGet(write.sizeBytes());
+        queuedBytes.addAndGet(write.sizeBytes());
+        long queued = regularBytes.addAndGet(write.regularBytes());
         if (queued > queueBytes) {
             failure.fail(
                     "the journal write queue overflowed",
@@ -169,9 +163,13 @@ public final class GroupCommit {
         return queuedBytes.get();
     }
 
-    /** Whether callers should apply backpressure: the queue is half full, or a write is stalled. */
-    public boolean isCongested() {
-        return isStalled || queuedBytes.get() > queueBytes / 2;
+    /**
+     * Whether callers should apply backpressure: the queue is half full, or a write is stalled.
+     *
+     * @param copyBytes the size of the unfinished copies, which may move to the queue at any time
+     */
+    public boolean isCongested(long copyBytes) {
+        return isStalled || queuedBytes.get() + copyBytes > queueBytes / 2;
     }
 
     /** Number of times writes had to wait for a free file or for memory. */
@@ -201,7 +199,7 @@ public final class GroupCommit {
     // ---- journal thread ----
 
     /**
-     * Writes and fsyncs at most one frame.
+     * Writes and fsyncs at most one frame of queued writes.
      *
      * @return false if the queues are empty or the journal is waiting for the background thread
      */
@@ -241,7 +239,15 @@ public final class GroupCommit {
         if (!more && bytesSinceHints >= HINT_BYTES) {
             planHints(Math.min(HARD_FRAME_BYTES, journal.capacity(FramePriority.DATA)));
         }
-        write();
+        boolean crowdsOutHints = !more && plan.bytes() >= Math.min(HARD_FRAME_BYTES, journal.maxBodyBytes());
+        if (parts.isEmpty()) {
+            write();
+        } else {
+            writeInForeground();
+        }
+        if (crowdsOutHints) {
+            writeHints();
+        }
         return true;
     }
 
@@ -288,12 +294,14 @@ public final class GroupCommit {
                 if (plan.isEmpty()) {
                     publishedWaits = ++waits;
                     isStalled = true;
+                    journal.setWriteWaiting(true);
                     background.expedite();
                 }
                 return;
             }
             if (isStalled) {
                 isStalled = false;
+                journal.setWriteWaiting(false);
             }
             next.take(part);
             parts.add(part);
@@ -383,7 +391,7 @@ public final class GroupCommit {
         requeue.forEach(this::scheduleHint);
     }
 
-    /** Writes the final commit hints before the store closes. */
+    /** Writes a frame of commit hints: after a frame without room for them, and before the store closes. */
     public void writeHints() {
         if (failure.hasFailed()) {
             return;
@@ -396,6 +404,15 @@ public final class GroupCommit {
             }
         } catch (IOException | RuntimeException | Error e) {
             failure.fail("the journal cannot be written", e);
+        }
+    }
+
+    private void writeInForeground() throws IOException {
+        scheduler.beginWrite();
+        try {
+            write();
+        } finally {
+            scheduler.endWrite();
         }
     }
 
@@ -438,6 +455,9 @@ public final class GroupCommit {
                                 part.entries(),
                                 directWrites.contains(pending.group()),
                                 lsn);
+                if (part.last()) {
+                    pending.group().journalState().onWriteCompleted();
+                }
             }
         }
     }
@@ -445,6 +465,7 @@ public final class GroupCommit {
     /** Marks a write as fully planned, so that its writer is notified once the frame is durable. */
     private void complete(PendingWrite write) {
         bytesInPlan += write.sizeBytes();
+        regularBytes.addAndGet(-write.regularBytes());
         StoreWriter writer = write.writer();
         if (writer.completedTicket == 0) {
             writersToNotify.add(writer);

@@ -90,6 +90,15 @@ final class PendingWrite {
         return ticket;
     }
 
+    /** The size without the entries above {@link Entry#MAX_REGULAR_BYTES}. */
+    long regularBytes() {
+        long bytes = sizeBytes;
+        for (Entry entry : write.entries()) {
+            bytes -= entry.sizeBytes() > Entry.MAX_REGULAR_BYTES ? entry.sizeBytes() : 0;
+        }
+        return bytes;
+    }
+
     long sizeBytes() {
         return sizeBytes;
     }

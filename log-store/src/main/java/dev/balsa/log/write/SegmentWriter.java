@@ -20,6 +20,9 @@ import java.util.function.BooleanSupplier;
 public final class SegmentWriter {
     /** Linger time between rounds. */
     public static final long ROUND_NANOS = 50_000_000L;
+
+    /** After this time without a round, the writer stops polling its queue and has to be woken. */
+    private static final long IDLE_NANOS = 1_000_000_000L;
     /** A group with this many bytes in memory triggers a round immediately. */
     static final long URGENT_BYTES = 128 << 10;
 
@@ -51,6 +54,7 @@ public final class SegmentWriter {
     private final long maxDirectBytes;
     private final Queue<ReplicaLog> waiting = new ConcurrentLinkedQueue<>();
     private volatile boolean urgent;
+    private volatile boolean isIdle;
     private long nextRoundNanos;
     private long storedBatches;
     private long rounds;
@@ -74,7 +78,7 @@ public final class SegmentWriter {
             urgent = true;
             return true;
         }
-        return false;
+        return isIdle;
     }
 
     /** Makes the next round due immediately. */
@@ -103,9 +107,12 @@ public final class SegmentWriter {
     /** Runs a round over the queued groups if due; returns nanoseconds until the next. */
     public long runOnce(long nowNanos) throws IOException {
         long wait = nextRoundNanos - nowNanos;
+        // Set before the queue is read, so that a concurrent add either is seen or wakes the thread.
+        isIdle = Math.abs(wait) >= IDLE_NANOS;
         if (waiting.isEmpty()) {
-            return ROUND_NANOS;
+            return isIdle ? IDLE_NANOS : ROUND_NANOS;
         }
+        isIdle = false;
         if (wait > 0 && wait <= ROUND_NANOS && !urgent) {
             return wait;
         }
@@ -190,6 +197,22 @@ public final class SegmentWriter {
                 != group.checkpointed().baseOffset();
         long directBytes = group.segmentState().directBytes();
         return directBytes >= maxDirectBytes || (directBytes > 0 && isNewSegment);
+    }
+
+    /**
+     * Appends and fsyncs committed entries that are not in the journal. The group must not be paused.
+     *
+     * @return false, with none of them written, unless they continue the segments
+     */
+    boolean copy(ReplicaLog group, List<Entry> entries) throws IOException {
+        store(group);
+        if (group.segments().end().lastIndex() + 1 != entries.getFirst().index()) {
+            return false;
+        }
+        group.segmentState().onCopyStarted();
+        move(group, new EntryTail.Front(entries, /* areDirect= */ false));
+        force(group);
+        return true;
     }
 
     private void move(ReplicaLog group, EntryTail.Front front) throws IOException {

@@ -50,6 +50,21 @@ final class Mutants {
                     HistoryProbe.class,
                     List.of(new Edit(" && !directory.keepsDirectEntries", ""))),
             new Mutant(
+                    "copy-acknowledged-before-its-checkpoint",
+                    LOG + "write/SegmentCopier.java",
+                    HistoryProbe.class,
+                    List.of(new Edit("group.checkpointed().lastIndex()", "group.storedIndex()"))),
+            new Mutant(
+                    "copy-overtakes-earlier-writes",
+                    LOG + "write/SegmentCopier.java",
+                    HistoryProbe.class,
+                    List.of(new Edit("group.durableWrites() == precedingWrites", "true"))),
+            new Mutant(
+                    "cancelled-copy-stored-twice",
+                    LOG + "replica/EntryTail.java",
+                    HistoryProbe.class,
+                    List.of(new Edit("storedIndex = index;", ""))),
+            new Mutant(
                     "file-reused-before-the-segment-sync",
                     LOG + "checkpoint/Checkpointer.java",
                     HistoryProbe.class,

@@ -64,6 +64,15 @@ class OpenFilesTest {
     }
 
     @Test
+    void a_scan_of_closed_segments_leaves_the_active_one_open() throws IOException {
+        owner.activePath = DIRECTORY.resolve("a");
+        for (String name : new String[] {"a", "b", "c", "d", "a"}) {
+            lease(name).close();
+        }
+        assertEquals(4, disk.count(DiskOperation.OPEN));
+    }
+
+    @Test
     void leased_files_are_never_closed_however_many() throws IOException {
         OpenFiles.Lease a = lease("a");
         OpenFiles.Lease b = lease("b");

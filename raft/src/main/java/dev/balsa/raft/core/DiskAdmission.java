@@ -30,7 +30,11 @@ final class DiskAdmission {
         // A peer behind the commit index keeps its reserve: the others have formed a majority without it.
         if (peer.disk().capacity() == DiskState.Capacity.RESERVE && peer.matchIndex() >= state.commitIndex()) {
             // In one request, so that the peer sees the control entry and uses its reserve for nothing else.
-            return withoutTrailingData(state.log.slice(peer.nextIndex(), state.settings.maxUncommittedBytes()), 0);
+            int dataBytes = Math.max(
+                    state.settings.maxUncommittedBytes(),
+                    state.log.get(peer.nextIndex()).sizeBytes());
+            return withoutTrailingData(
+                    state.log.slice(peer.nextIndex(), dataBytes + LeaderLog.CONTROL_RESERVE_BYTES), 0);
         }
         List<Entry> entries = state.log.slice(peer.nextIndex(), state.settings.maxAppendBytes());
         return peer.disk().acceptsData() ? entries : withoutData(entries, 0, out);

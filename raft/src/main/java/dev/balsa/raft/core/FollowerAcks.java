@@ -66,7 +66,7 @@ final class FollowerAcks {
         if (responsePending || durableMatch > acknowledgedIndex) {
             responsePending = false;
             acknowledgedIndex = Math.max(acknowledgedIndex, durableMatch);
-            out.send(leader, new RaftMessage.AppendAccepted(state.term(), session, durableMatch));
+            out.send(leader, new RaftMessage.AppendAccepted(state.term(), session, durableMatch, state.hasReaders()));
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.raft.core;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.liveness.Priority;
 import dev.balsa.raft.log.DiskState;
@@ -50,8 +51,9 @@ final class FollowerRole implements RoleState {
     }
 
     /** The role after stepping down, with a longer timeout so that other replicas campaign first. */
-    static FollowerRole afterStepDown(GroupState state) {
+    static FollowerRole afterStepDown(GroupState state, CampaignReason reason) {
         state.clearLeader();
+        state.setCampaignReason(reason);
         FollowerRole role = new FollowerRole(state);
         role.deadlineTick += state.settings.electionTicksMax();
         return role;
@@ -145,11 +147,12 @@ final class FollowerRole implements RoleState {
     @Override
     public RoleState onMessage(ReplicaId from, RaftMessage message, Effects out) {
         switch (message) {
-            case RaftMessage.TimeoutNow _ -> {
-                return onTimeoutNow(from, out);
+            case RaftMessage.TimeoutNow timeoutNow -> {
+                return onTimeoutNow(from, timeoutNow.reason(), out);
             }
             case RaftMessage.AppendEntries append -> {
                 if (acceptLeader(from, out)) {
+                    state.onLeaderCommit(append.commitIndex());
                     AppendEntriesHandler.handle(state, from, append, out);
                 }
             }
@@ -185,7 +188,7 @@ final class FollowerRole implements RoleState {
     }
 
     /** Campaigns without a pre-vote, since the leader itself requested the election. */
-    private RoleState onTimeoutNow(ReplicaId from, Effects out) {
+    private RoleState onTimeoutNow(ReplicaId from, CampaignReason reason, Effects out) {
         if (!acceptLeader(from, out)) {
             return this;
         }
@@ -193,7 +196,9 @@ final class FollowerRole implements RoleState {
             out.mark("transfer-declined");
             return this;
         }
-        return CandidateRole.begin(state, true, out);
+        RoleState candidate = CandidateRole.begin(state, true, out);
+        state.setCampaignReason(reason);
+        return candidate;
     }
 
     /**
@@ -231,12 +236,14 @@ final class FollowerRole implements RoleState {
     }
 
     private void respond(ReplicaId leader, RaftMessage.Heartbeat heartbeat, Effects out) {
+        state.onLeaderCommit(heartbeat.commitIndex());
         long matchedIndex = state.acks.matchedIndex();
         state.advanceCommit(Math.min(heartbeat.commitIndex(), matchedIndex), out);
         long durableMatchIndex = state.acks.durableMatchIndex(state);
         out.send(
                 leader,
-                new RaftMessage.HeartbeatResponse(state.term(), heartbeat.round(), durableMatchIndex, state.disk()));
+                new RaftMessage.HeartbeatResponse(
+                        state.term(), heartbeat.round(), durableMatchIndex, state.disk(), state.hasReaders()));
     }
 
     private void onQuiesce(ReplicaId leader, RaftMessage.Quiesce quiesce, Effects out) {
@@ -263,6 +270,14 @@ final class FollowerRole implements RoleState {
                     leader,
                     new RaftMessage.QuiesceResponse(
                             state.term(), quiescedRound, state.liveness.sessionId(), state.disk()));
+        }
+    }
+
+    /** Asks for the commit of the entries that were acknowledged before the first reader came. */
+    void onFirstReader(Effects out) {
+        ReplicaId leader = state.leader();
+        if (leader != null && state.commitIndex() < state.acks.durableMatchIndex(state)) {
+            state.acks.respond(state, leader, out);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.balsa.raft.core;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.Check;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.liveness.GroupLiveness;
@@ -43,12 +44,15 @@ final class GroupState {
 
     private long leaderContactTick;
     private boolean leaderSuspected;
+    private CampaignReason campaignReason;
     /**
      * Before this tick, a leader that this replica no longer tracks may hold a read lease that counts on this replica.
      */
     private long priorLeaseEndTick;
 
     private DiskState disk = DiskState.HEALTHY;
+    private boolean hasReaders;
+    private long leaderCommitIndex;
 
     GroupState(
             RaftSettings settings,
@@ -80,6 +84,7 @@ final class GroupState {
         this.votedFor = term == hardState.term() ? hardState.votedFor() : null;
         // Entries in segments are committed. The hint only avoids waiting for a leader and is capped at the last index.
         this.commitIndex = Math.max(log.storedIndex(), Math.min(recovered.commitHint(), log.lastIndex()));
+        this.campaignReason = term == 0 ? CampaignReason.NEW_PARTITION : CampaignReason.RESTART;
         // The previous process may have acknowledged a heartbeat just before it stopped.
         if (term > 0 && !configuration().voters().equals(List.of(self))) {
             this.priorLeaseEndTick = settings.electionTicksMin();
@@ -156,6 +161,8 @@ final class GroupState {
         clearLeader();
         acks.reset();
         receiver.reset();
+        // A forced recovery can lower it.
+        leaderCommitIndex = 0;
         persistHardState(out);
     }
 
@@ -215,8 +222,30 @@ final class GroupState {
         if (liveness.isInSession()) {
             withdrawFromSession();
         }
+        if (leader != null) {
+            campaignReason = leader.equals(self) ? CampaignReason.UNKNOWN : leaderLossReason();
+        }
         leader = null;
         leaderSuspected = false;
+    }
+
+    /** A replica that loses a live leader to a higher term cannot tell why. */
+    private CampaignReason leaderLossReason() {
+        if (leaderSuspected) {
+            return CampaignReason.LEADER_UNREACHABLE;
+        }
+        return ticksSinceLeaderContact() >= settings.electionTicksMin()
+                ? CampaignReason.LEADER_TIMEOUT
+                : CampaignReason.UNKNOWN;
+    }
+
+    /** Replaces the reason that {@link #clearLeader} has derived. It holds until a leader is known. */
+    void setCampaignReason(CampaignReason reason) {
+        campaignReason = reason;
+    }
+
+    CampaignReason campaignReason() {
+        return campaignReason;
     }
 
     /** Ends quiescence without the leader's consent. Stickiness continues from the last ping. */
@@ -287,6 +316,23 @@ final class GroupState {
 
     DiskState disk() {
         return disk;
+    }
+
+    void setHasReaders(boolean now) {
+        hasReaders = now;
+    }
+
+    boolean hasReaders() {
+        return hasReaders;
+    }
+
+    void onLeaderCommit(long index) {
+        leaderCommitIndex = Math.max(leaderCommitIndex, index);
+    }
+
+    /** The highest index known to be committed, which may lie beyond this log. */
+    long leaderCommitIndex() {
+        return Math.max(leaderCommitIndex, commitIndex);
     }
 
     // ---- log ----------------------------------------------------------------------------------------------------

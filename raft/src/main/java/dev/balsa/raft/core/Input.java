@@ -1,5 +1,6 @@
 package dev.balsa.raft.core;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
@@ -83,6 +84,9 @@ public sealed interface Input {
     /** A client waits for records on this leader. Needed only if {@link RaftCore#needsClientNotice}. */
     record ClientWaiting() implements Input {}
 
+    /** This replica has begun or ceased to serve reads as a follower. Initially it serves none. */
+    record ReadersChanged(boolean hasReaders) implements Input {}
+
     /** Steps down for a graceful shutdown, sending TimeoutNow to the most up-to-date voter. */
     record Resign() implements Input {}
 
@@ -91,7 +95,11 @@ public sealed interface Input {
      * meanwhile, for at most one election timeout. Results in {@link Effects.Result.Transferred} or {@link
      * Effects.Result.TransferFailed}.
      */
-    record Transfer(long token, @Nullable ReplicaId target) implements Request {}
+    record Transfer(long token, @Nullable ReplicaId target, CampaignReason reason) implements Request {
+        public Transfer(long token, @Nullable ReplicaId target) {
+            this(token, target, CampaignReason.UNKNOWN);
+        }
+    }
 
     /**
      * Appends a configuration that differs from the current one in exactly one replica. Results in {@link
@@ -127,4 +135,7 @@ public sealed interface Input {
      *     chosen as for {@link ForceQuorum}, and this replica is its only voter
      */
     record ForceRestart(EntryId expectedLast, SnapshotMetadata snapshot) implements Input {}
+
+    /** The in-flight writes wait for large entries, so their age so far is no sign of a stalled disk. */
+    record DiskBusy() implements Input {}
 }

@@ -2,6 +2,7 @@ package dev.balsa.raft.core;
 
 import dev.balsa.raft.Check;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.Predecessor;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
@@ -9,9 +10,13 @@ import java.util.List;
 
 /** Appends a leader's entries for one term and limits their uncommitted bytes. */
 final class LeaderLog {
+    /** Admitted beyond the limit, since the data that fills it may be waiting for a control entry to free a disk. */
+    static final int CONTROL_RESERVE_BYTES = 16 << 10;
+
     private final GroupState state;
     private final long firstIndex;
     private long uncommittedBytes;
+    private long uncommittedControlBytes;
 
     LeaderLog(GroupState state) {
         this.state = state;
@@ -21,10 +26,14 @@ final class LeaderLog {
     /** Always true if nothing is uncommitted, so that a proposal larger than the limit is not rejected forever. */
     boolean hasCapacityFor(List<? extends Proposal> proposals) {
         long bytes = 0;
+        boolean hasData = false;
         for (Proposal proposal : proposals) {
             bytes += proposal.sizeBytes();
+            hasData |= proposal.isData();
         }
-        return uncommittedBytes == 0 || uncommittedBytes + bytes <= state.settings.maxUncommittedBytes();
+        return uncommittedBytes == 0
+                || uncommittedBytes + bytes <= state.settings.maxUncommittedBytes()
+                || (!hasData && uncommittedControlBytes + bytes <= CONTROL_RESERVE_BYTES);
     }
 
     /** @return the index of the first appended entry */
@@ -70,12 +79,19 @@ final class LeaderLog {
                 entry.term() == state.term(), "a leader only appends entries of its term", entry.index(), entry.term());
         state.append(entry, out);
         uncommittedBytes += entry.sizeBytes();
+        uncommittedControlBytes += controlBytes(entry);
     }
 
     /** Releases the bytes of the entries in {@code (before, index]}, which are about to be committed. */
     void onCommit(long before, long index) {
         for (long i = Math.max(before + 1, firstIndex); i <= index; i++) {
-            uncommittedBytes -= state.log.get(i).sizeBytes();
+            Entry entry = state.log.get(i);
+            uncommittedBytes -= entry.sizeBytes();
+            uncommittedControlBytes -= controlBytes(entry);
         }
+    }
+
+    private static int controlBytes(Entry entry) {
+        return entry.kind() == EntryKind.DATA ? 0 : entry.sizeBytes();
     }
 }

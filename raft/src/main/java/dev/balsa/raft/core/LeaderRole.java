@@ -1,5 +1,6 @@
 package dev.balsa.raft.core;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
@@ -117,17 +118,19 @@ final class LeaderRole implements RoleState {
         }
         if (state.isDiskStalled()) {
             out.mark("stalled-disk-leader-resigns");
-            return FollowerRole.afterStepDown(state);
+            return FollowerRole.afterStepDown(state, CampaignReason.DISK);
         }
         if (state.tick() >= checkQuorumDeadline()) {
             out.mark("leader-without-majority-resigns");
-            return FollowerRole.afterStepDown(state);
+            return FollowerRole.afterStepDown(state, CampaignReason.QUORUM_LOST);
         }
         expireObservers(out);
         transfer.tick(out);
         if (transfer.hasSentTimeoutNow() && !transfer.isInProgress()) {
             // TimeoutNow may still be in flight. Only a new term invalidates it and makes a read lease safe again.
-            return Campaign.beginIfAllowed(state, out);
+            RoleState next = Campaign.beginIfAllowed(state, out);
+            state.setCampaignReason(CampaignReason.FAILED_TRANSFER);
+            return next;
         }
         if (state.tick() >= nextHeartbeatTick) {
             beginPeriodicRound(quiescence.isIdle() && mayQuiesce(), out);
@@ -190,8 +193,11 @@ final class LeaderRole implements RoleState {
     }
 
     private void sendHeartbeat(PeerProgress peer, long round, Effects out) {
-        // Cap at the match index: beyond it, the peer may have conflicting entries.
-        long commitIndex = Math.min(state.commitIndex(), peer.matchIndex());
+        // Cap at the match index: beyond it, the peer may have conflicting entries. The peer caps it too, and one
+        // with readers needs the real index to notice that it lags. If its responses are lost, it cannot say so.
+        boolean mayHaveReaders =
+                peer.hasReaders() || state.tick() - peer.contactTick() >= state.settings.electionTicksMin();
+        long commitIndex = mayHaveReaders ? state.commitIndex() : Math.min(state.commitIndex(), peer.matchIndex());
         out.send(peer.id, new RaftMessage.Heartbeat(state.term(), round, commitIndex));
     }
 
@@ -312,6 +318,7 @@ final class LeaderRole implements RoleState {
             out.mark("response-from-former-log-dropped");
             return;
         }
+        peer.setHasReaders(accepted.hasReaders());
         boolean advanced = peer.advanceMatch(accepted.durableIndex());
         if (accepted.session() == peer.session()) {
             peer.becomeReplicate();
@@ -320,6 +327,7 @@ final class LeaderRole implements RoleState {
             onMatchAdvanced(out);
         }
         replicator.replicate(peer, out);
+        replicator.sendCommit(peer, out);
     }
 
     private void onMatchAdvanced(Effects out) {
@@ -344,6 +352,7 @@ final class LeaderRole implements RoleState {
             replicator.onDiskState(peer, response.disk(), out);
         }
         peer.onHeartbeatAck(response.round());
+        peer.setHasReaders(response.hasReaders());
         maybeReleasePermit();
         advanceReads(out);
         // ReadIndex rounds run back to back, so only periodic rounds are used to detect a lost probe or a restarted
@@ -430,8 +439,8 @@ final class LeaderRole implements RoleState {
             return this;
         }
         out.mark("removed-leader-steps-down");
-        transfer.nominate(out);
-        return FollowerRole.afterStepDown(state);
+        transfer.nominate(CampaignReason.REASSIGNMENT, out);
+        return FollowerRole.afterStepDown(state, CampaignReason.REASSIGNMENT);
     }
 
     long pinnedIndex() {
@@ -461,13 +470,28 @@ final class LeaderRole implements RoleState {
         Configuration voters = state.configuration();
         int count = voters.isVoter(state.self) ? 1 : 0;
         for (PeerProgress peer : peers.members()) {
-            boolean isInSync = peer.state() == PeerProgress.State.REPLICATE
-                    && !quiescence.isSilent(peer)
-                    && index <= peer.matchIndex()
-                    && state.tick() - peer.contactTick() < state.settings.electionTicksMax();
-            count += isInSync && voters.isVoter(peer.id) ? 1 : 0;
+            count += isInSyncVoter(peer, index) ? 1 : 0;
         }
         return count;
+    }
+
+    List<Integer> outOfSyncBrokers(long index) {
+        quiescence.refresh();
+        List<Integer> brokers = new ArrayList<>();
+        for (PeerProgress peer : peers.members()) {
+            if (!isInSyncVoter(peer, index)) {
+                brokers.add(peer.id.brokerId());
+            }
+        }
+        return List.copyOf(brokers);
+    }
+
+    private boolean isInSyncVoter(PeerProgress peer, long index) {
+        return peer.state() == PeerProgress.State.REPLICATE
+                && !quiescence.isSilent(peer)
+                && index <= peer.matchIndex()
+                && state.tick() - peer.contactTick() < state.settings.electionTicksMax()
+                && state.configuration().isVoter(peer.id);
     }
 
     private PeerStatus status(PeerProgress peer, PeerStatus.MemberType memberType) {
@@ -514,14 +538,14 @@ final class LeaderRole implements RoleState {
         return state.log.termAt(state.commitIndex()) == state.term();
     }
 
-    void nominateSuccessor(Effects out) {
+    void nominateSuccessor(CampaignReason reason, Effects out) {
         quiescence.cancel();
-        transfer.nominate(out);
+        transfer.nominate(reason, out);
     }
 
     RoleState resign(Effects out) {
-        nominateSuccessor(out);
-        return FollowerRole.afterStepDown(state);
+        nominateSuccessor(CampaignReason.SHUTDOWN, out);
+        return FollowerRole.afterStepDown(state, CampaignReason.SHUTDOWN);
     }
 
     /** Completes pending reads and any transfer when leadership ends, for any reason. */
@@ -576,6 +600,10 @@ final class LeaderRole implements RoleState {
         state.advanceCommit(index, out);
         state.liveness.releasePermit();
         advanceReads(out);
+        List<PeerProgress> members = peers.members();
+        for (int i = 0; i < members.size(); i++) {
+            replicator.sendCommit(members.get(i), out);
+        }
     }
 
     private void replicateToAll(Effects out) {

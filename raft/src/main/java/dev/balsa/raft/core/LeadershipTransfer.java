@@ -1,5 +1,6 @@
 package dev.balsa.raft.core;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
 import java.util.List;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * timeout.
  */
 final class LeadershipTransfer {
-    private record PendingTransfer(long token, ReplicaId target, long deadlineTick) {}
+    private record PendingTransfer(long token, ReplicaId target, CampaignReason reason, long deadlineTick) {}
 
     private final GroupState state;
     private final PeerSet peers;
@@ -46,7 +47,8 @@ final class LeadershipTransfer {
             return;
         }
         timeoutNowSent = false;
-        pending = new PendingTransfer(request.token(), target.id, state.tick() + state.settings.electionTicksMin());
+        pending = new PendingTransfer(
+                request.token(), target.id, request.reason(), state.tick() + state.settings.electionTicksMin());
         maybeSendTimeoutNow(out);
     }
 
@@ -59,7 +61,7 @@ final class LeadershipTransfer {
         PeerProgress target = peers.find(current.target());
         if (target != null && target.matchIndex() == state.log.lastIndex()) {
             timeoutNowSent = true;
-            out.send(target.id, new RaftMessage.TimeoutNow(state.term()));
+            out.send(target.id, new RaftMessage.TimeoutNow(state.term(), current.reason()));
         }
     }
 
@@ -91,11 +93,11 @@ final class LeadershipTransfer {
      * Sends TimeoutNow to the best voter when the leader steps down, so that the group need not wait for an election
      * timeout.
      */
-    void nominate(Effects out) {
+    void nominate(CampaignReason reason, Effects out) {
         PeerProgress successor = mostUpToDateVoter();
         if (successor != null && successor.matchIndex() >= state.commitIndex()) {
             out.mark("successor-nominated");
-            out.send(successor.id, new RaftMessage.TimeoutNow(state.term()));
+            out.send(successor.id, new RaftMessage.TimeoutNow(state.term(), reason));
         }
     }
 

@@ -106,6 +106,12 @@ final class PeerProgress {
     /** The index of the last snapshot the peer acknowledged, or 0. */
     private long snapshotIndex;
 
+    /** Whether the peer serves reads, according to its latest response. */
+    private boolean hasReaders;
+
+    /** The highest index that an AppendEntries request has allowed the peer to commit. Heartbeats cover a loss. */
+    private long sentCommitIndex;
+
     PeerProgress(ReplicaId id, long nextIndex, long session, long roundAtCreation, long tick) {
         this.id = id;
         this.nextIndex = nextIndex;
@@ -251,6 +257,23 @@ final class PeerProgress {
         nextIndex = Math.max(nextIndex, matchIndex + 1);
         window.releaseUpTo(matchIndex);
         return true;
+    }
+
+    boolean hasReaders() {
+        return hasReaders;
+    }
+
+    void setHasReaders(boolean now) {
+        hasReaders = now;
+    }
+
+    void onCommitSent(long index) {
+        sentCommitIndex = Math.max(sentCommitIndex, index);
+    }
+
+    /** Whether readers wait for entries that the peer holds, but does not know to be committed. */
+    boolean awaitsCommit(long commitIndex) {
+        return hasReaders && state == State.REPLICATE && sentCommitIndex < Math.min(commitIndex, matchIndex);
     }
 
     boolean hasPipelinedAppends() {

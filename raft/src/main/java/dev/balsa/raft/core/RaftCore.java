@@ -1,5 +1,6 @@
 package dev.balsa.raft.core;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.Check;
 import dev.balsa.raft.InvariantViolation;
 import dev.balsa.raft.ReplicaId;
@@ -121,12 +122,17 @@ public final class RaftCore {
             case Input.PersistFailed failed -> {
                 if (role instanceof LeaderRole leaderRole) {
                     // TimeoutNow needs no disk I/O and saves the group an election timeout.
-                    leaderRole.nominateSuccessor(out);
+                    leaderRole.nominateSuccessor(CampaignReason.DISK, out);
                 }
                 yield halt("storage failed: " + failed.cause(), out);
             }
+            case Input.DiskBusy _ -> {
+                state.durability.restartAges(state.tick());
+                yield role;
+            }
             case Input.Stored stored -> {
                 state.log.onStored(stored.index(), stored.cacheBytes());
+                state.log.evictLargeEntry(state.entryFactory::snapshotContext);
                 yield role;
             }
             case Input.EntriesRead read -> {
@@ -178,10 +184,19 @@ public final class RaftCore {
                 }
                 yield role;
             }
+            case Input.ReadersChanged changed -> onReadersChanged(changed.hasReaders(), out);
             case Input.ForceQuorum force -> forceQuorum(force, out);
             case Input.ForceRestart force -> forceRestart(force, out);
             case Input.Resign _ -> role instanceof LeaderRole leaderRole ? leaderRole.resign(out) : role;
         };
+    }
+
+    private RoleState onReadersChanged(boolean hasReaders, Effects out) {
+        state.setHasReaders(hasReaders);
+        if (hasReaders && role instanceof FollowerRole followerRole) {
+            followerRole.onFirstReader(out);
+        }
+        return role;
     }
 
     private RoleState onPermit(Effects out) {
@@ -214,6 +229,7 @@ public final class RaftCore {
             return role;
         }
         state.adoptTerm(term, out);
+        state.setCampaignReason(CampaignReason.RECOVERY);
         state.installSnapshot(force.snapshot(), 0, out);
         return CandidateRole.begin(state, out);
     }
@@ -223,6 +239,7 @@ public final class RaftCore {
             return role;
         }
         state.adoptTerm(force.term(), out);
+        state.setCampaignReason(CampaignReason.RECOVERY);
         LeaderLog log = new LeaderLog(state);
         log.append(force.proposals(), out);
         log.append(new Configuration(List.of(state.self), force.learners()), out);
@@ -416,7 +433,8 @@ public final class RaftCore {
                 state.tick(),
                 role instanceof LeaderRole leaderRole ? leaderRole.quorumTick() : 0,
                 isLeader && state.log.termAt(state.commitIndex()) == state.term(),
-                state.configuration());
+                state.configuration(),
+                isLeader ? state.campaignReason() : CampaignReason.UNKNOWN);
     }
 
     /** Takes time linear in the number of uncommitted entries. */
@@ -457,8 +475,28 @@ public final class RaftCore {
         return role instanceof LeaderRole leaderRole ? leaderRole.inSyncVoters(index) : 0;
     }
 
+    /** Returns the broker of each member that {@link #inSyncVoters} does not count. Empty on other replicas. */
+    public List<Integer> outOfSyncBrokers(long index) {
+        return role instanceof LeaderRole leaderRole ? leaderRole.outOfSyncBrokers(index) : List.of();
+    }
+
     public long commitIndex() {
         return state.commitIndex();
+    }
+
+    /** The highest index known to be committed. It lies beyond the log of a lagging follower. */
+    public long leaderCommitIndex() {
+        return state.leaderCommitIndex();
+    }
+
+    /** The tick of the leader's last message or ping if this is a following voter with a healthy disk, or else -1. */
+    public long followingTick() {
+        return role instanceof FollowerRole
+                        && state.leader() != null
+                        && state.isVoter()
+                        && !state.disk().shouldNotLead()
+                ? state.tick() - state.ticksSinceLeaderContact()
+                : -1;
     }
 
     /** Metadata of the snapshot that precedes the first log entry. */

@@ -1,5 +1,6 @@
 package dev.balsa.raft.core;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  *     a leadership transfer revoked the read lease.
  *     A leader may serve reads until {@code quorumTick + electionTicksMin}.
  * @param committedInTerm an entry of the current term has committed; before that a new leader must not serve reads
+ * @param campaignReason on a leader, why it campaigned; otherwise unknown
  */
 public record RaftStatus(
         ReplicaId self,
@@ -26,4 +28,5 @@ public record RaftStatus(
         long tick,
         long quorumTick,
         boolean committedInTerm,
-        Configuration configuration) {}
+        Configuration configuration,
+        CampaignReason campaignReason) {}

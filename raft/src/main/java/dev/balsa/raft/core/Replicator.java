@@ -123,6 +123,17 @@ final class Replicator {
         out.send(peer.id, appendRequest(peer, prevIndex, List.of()));
     }
 
+    /**
+     * Sends the commit index to a peer with readers, in an empty request that it cannot reject. Other peers learn of
+     * it with the next entry or heartbeat.
+     */
+    void sendCommit(PeerProgress peer, Effects out) {
+        if (peer.awaitsCommit(state.commitIndex())
+                && peer.matchIndex() >= state.log.base().index()) {
+            out.send(peer.id, appendRequest(peer, peer.matchIndex(), List.of()));
+        }
+    }
+
     void onAppendRejected(PeerProgress peer, AppendRejected rejection, Effects out) {
         if (rejection.session() != peer.session()) {
             out.mark("stale-rejection-ignored");
@@ -234,6 +245,7 @@ final class Replicator {
     }
 
     private AppendEntries appendRequest(PeerProgress peer, long prevIndex, List<Entry> entries) {
+        peer.onCommitSent(Math.min(state.commitIndex(), prevIndex + entries.size()));
         return new AppendEntries(
                 state.term(), peer.session(), prevIndex, state.log.termAt(prevIndex), state.commitIndex(), entries);
     }

@@ -59,6 +59,11 @@ final class FollowerSession {
         }
     }
 
+    /** The tick at which the session lapses without another ping. */
+    long dueTick() {
+        return isLapsed ? Long.MAX_VALUE : heardTick + lapseTicks;
+    }
+
     void onTick() {
         if (liveness.tick() - heardTick >= lapseTicks) {
             lapse();

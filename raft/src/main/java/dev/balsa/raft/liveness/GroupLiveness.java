@@ -58,7 +58,9 @@ public final class GroupLiveness {
     private final Runnable onPermit;
     private long originTick;
     private boolean mayQuiesce;
+    private boolean isPaced;
     private long clientTick = NEVER;
+    private boolean hasWaitingRequests;
 
     private List<Link> links = List.of();
 
@@ -95,11 +97,13 @@ public final class GroupLiveness {
     /**
      * Call before the core's first tick.
      *
-     * @param quiesces whether the group may quiesce and has its elections paced
+     * @param quiesces whether the group may quiesce
+     * @param paced whether a group that may quiesce waits for its turn to campaign or wake
      */
-    public void start(boolean quiesces) {
+    public void start(boolean quiesces, boolean paced) {
         originTick = liveness.tick();
         mayQuiesce = quiesces;
+        isPaced = paced;
         liveness.onGroupStarted(group);
     }
 
@@ -121,6 +125,10 @@ public final class GroupLiveness {
 
     // ---- pacing -------------------------------------------------------------------------------------------------
 
+    public boolean isPaced() {
+        return isPaced;
+    }
+
     /** Records a client's request, which moves the group to the front of the queue. */
     public void onClientWaiting() {
         clientTick = liveness.tick();
@@ -129,13 +137,21 @@ public final class GroupLiveness {
         }
     }
 
+    /** While set, a client counts as waiting however old its request is. */
+    public void setHasWaitingRequests(boolean now) {
+        hasWaitingRequests = now;
+    }
+
     /** The clients that waited for an election say nothing about who will wait for the next one. */
     public void onElected() {
         clientTick = NEVER;
     }
 
+    /** Always true for a group that is not paced, so that followers of an older version put it first. */
     public boolean hasWaitingClients() {
-        return liveness.tick() - clientTick < (long) CLIENT_TIMEOUTS * timeouts.silenceTicks();
+        return !isPaced
+                || hasWaitingRequests
+                || liveness.tick() - clientTick < (long) CLIENT_TIMEOUTS * timeouts.silenceTicks();
     }
 
     /** Whether the replica may campaign now. If not, it is queued for a permit. */
@@ -149,7 +165,7 @@ public final class GroupLiveness {
 
     /** Like {@link #tryAcquirePermit}, but never queues the replica. */
     public boolean tryAcquireSparePermit() {
-        if (!mayQuiesce() || hasPermit) {
+        if (!mayQuiesce() || !isPaced || hasPermit) {
             return true;
         }
         if (liveness.pacer().hasRoom()) {
@@ -161,7 +177,7 @@ public final class GroupLiveness {
 
     /** Takes a permit at once, beyond the limit if necessary, which holds back the queued groups. */
     public void acquirePermit() {
-        if (mayQuiesce()) {
+        if (mayQuiesce() && isPaced) {
             liveness.pacer().begin(this, liveness.tick());
         }
     }
@@ -177,7 +193,8 @@ public final class GroupLiveness {
     }
 
     private void requestPermit(Priority wanted) {
-        liveness.pacer().enqueue(this, hasWaitingClients() ? Priority.CLIENTS : wanted);
+        Priority paced = hasWaitingClients() ? Priority.CLIENTS : wanted;
+        liveness.pacer().enqueue(this, isPaced ? paced : Priority.IMMEDIATE);
     }
 
     void onPermit() {

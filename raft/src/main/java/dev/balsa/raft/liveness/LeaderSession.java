@@ -14,6 +14,9 @@ final class LeaderSession {
     /** An unused watch is kept for this many silence timeouts, so that groups need not each wait for a new one. */
     private static final int WATCH_RETENTION = 10;
 
+    /** Alignment moves a ping by a tick either way, which is too much for shorter intervals. */
+    private static final int MIN_ALIGNED_PING_TICKS = 4;
+
     final Route route;
     final long id;
     final Set<GroupLiveness> members = new LinkedHashSet<>();
@@ -21,6 +24,12 @@ final class LeaderSession {
     private final PeerLiveness liveness;
     private final LivenessTimeouts timeouts;
     private final long createdTick;
+    private int pingTicks;
+    private long pingedTick = -1;
+
+    /** Whether a ping of another broker triggered the last ping. */
+    private boolean isAligned;
+
     private long usedTick;
     private long heardTick;
     private long answeredPingTick = -1;
@@ -37,8 +46,16 @@ final class LeaderSession {
         this.heardTick = createdTick;
     }
 
-    void onUsed() {
+    /** The slowest rate applies: a group's faster heartbeats serve its commit index, which pings do not carry. */
+    void onUsed(LivenessTimeouts wanted) {
         usedTick = liveness.tick();
+        pingTicks = Math.max(pingTicks, wanted.pingTicks());
+    }
+
+    /** The next tick that sends a ping or detects silence. */
+    long dueTick() {
+        long pingTick = isAligned ? pingedTick + pingTicks + 1 : (liveness.tick() / pingTicks + 1) * pingTicks;
+        return isSilent ? pingTick : Math.min(pingTick, heardTick + timeouts.silenceTicks());
     }
 
     boolean isUnused() {
@@ -49,18 +66,28 @@ final class LeaderSession {
     void onTick() {
         long tick = liveness.tick();
         if (!members.isEmpty()) {
-            onUsed();
+            usedTick = tick;
         }
         if (!isSilent && tick - heardTick >= timeouts.silenceTicks()) {
             isSilent = true;
             members.forEach(GroupLiveness::requestPermit);
         }
-        if (tick % timeouts.pingTicks() == 0) {
+        if (isAligned ? tick - pingedTick > pingTicks : tick % pingTicks == 0) {
+            isAligned = false;
+            ping();
+        }
+    }
+
+    /** Pings now instead of at its own time. The timer takes over one tick after the next call is expected. */
+    void align() {
+        if (pingTicks >= MIN_ALIGNED_PING_TICKS && liveness.tick() - pingedTick >= (isAligned ? pingTicks - 1 : 0)) {
+            isAligned = true;
             ping();
         }
     }
 
     void ping() {
+        pingedTick = liveness.tick();
         // Leaders that hear no responses cannot commit, so they must not keep their followers asleep.
         liveness.send(route, new RaftMessage.Ping(id, liveness.tick(), isSilent));
     }

@@ -40,6 +40,10 @@ final class Pacer {
         }
     }
 
+    boolean isIdle() {
+        return queued == 0;
+    }
+
     boolean hasRoom() {
         return queued == 0 && permits.size() < MAX_PERMITS;
     }
@@ -80,7 +84,11 @@ final class Pacer {
         int budget = MAX_STARTS_PER_TICK;
         for (Map.Entry<Priority, SequencedSet<GroupLiveness>> entry : queues.entrySet()) {
             SequencedSet<GroupLiveness> queue = entry.getValue();
-            int limit = entry.getKey() == Priority.CLIENTS ? MAX_PERMITS_FOR_CLIENTS : MAX_PERMITS;
+            int limit = switch (entry.getKey()) {
+                case IMMEDIATE -> Integer.MAX_VALUE;
+                case CLIENTS -> MAX_PERMITS_FOR_CLIENTS;
+                case DESIGNATED, NORMAL, RETRY -> MAX_PERMITS;
+            };
             for (; budget > 0 && !queue.isEmpty() && permits.size() < limit; budget--) {
                 // The designated replicas of the same groups go first to last on another broker. In the same order, the
                 // two would campaign for the same groups at the same time and split every vote.

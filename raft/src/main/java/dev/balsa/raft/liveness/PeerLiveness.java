@@ -29,6 +29,7 @@ public final class PeerLiveness {
 
     private long tick;
     private long lastId;
+    private long alignedTick = -1;
     private boolean isEnabled;
 
     /**
@@ -65,6 +66,18 @@ public final class PeerLiveness {
             return isOver;
         });
         pacer.onTick(tick);
+    }
+
+    /** The next tick at which {@link #onTick} has work unless an event occurs, or {@link Long#MAX_VALUE}. */
+    public long dueTick() {
+        long dueTick = pacer.isIdle() ? Long.MAX_VALUE : tick + 1;
+        for (LeaderSession session : leading.values()) {
+            dueTick = Math.min(dueTick, session.dueTick());
+        }
+        for (FollowerSession session : following.values()) {
+            dueTick = Math.min(dueTick, session.dueTick());
+        }
+        return dueTick;
     }
 
     /** Keeps the followers asleep while a backlog stops the ticks. A lease still counts from the start of the tick. */
@@ -108,6 +121,11 @@ public final class PeerLiveness {
         FollowerSession session = followingById.get(new SessionId(route.peer(), ping.session()));
         RaftMessage.SessionState state = session == null ? RaftMessage.SessionState.UNKNOWN : session.onPing(ping);
         send(route, new RaftMessage.Pong(ping.session(), ping.tick(), state));
+        if (route.peer().brokerId() < route.self().brokerId() && alignedTick != tick) {
+            // The ping then shares a frame with the response, and the thread wakes once per interval.
+            alignedTick = tick;
+            leading.values().forEach(LeaderSession::align);
+        }
     }
 
     private void onPong(ReplicaId peer, RaftMessage.Pong pong) {
@@ -148,7 +166,7 @@ public final class PeerLiveness {
     LeaderSession leaderSession(Route route, long id, LivenessTimeouts timeouts) {
         LeaderSession session = leading.computeIfAbsent(
                 new SessionId(route.peer(), id), _ -> new LeaderSession(this, route, id, timeouts));
-        session.onUsed();
+        session.onUsed(timeouts);
         return session;
     }
 

@@ -89,6 +89,11 @@ public final class DurabilityTracker {
         return seq <= durableSeq;
     }
 
+    /** Counts the age of all in-flight writes from this tick. */
+    public void restartAges(long tick) {
+        Arrays.fill(ticks, tick);
+    }
+
     /** The age of the oldest in-flight write, or 0 if there is none. */
     public long oldestAgeTicks(long tick) {
         return size == 0 ? 0 : tick - ticks[head];

@@ -18,6 +18,12 @@ public record Entry(
         EntryKind kind,
         byte[] frame,
         @Nullable Configuration configuration) implements Predecessor {
+    /** Queues and reserves are sized for entries up to this size. Larger ones get special treatment. */
+    public static final int MAX_REGULAR_BYTES = (8 << 20) + 64;
+
+    /** A larger entry leaves memory once it is stored, even if it is the last of its log. */
+    public static final int MAX_RESIDENT_BYTES = 2 << 20;
+
     public Entry {
         if ((kind == EntryKind.CONFIGURATION) != (configuration != null)) {
             throw new IllegalArgumentException(

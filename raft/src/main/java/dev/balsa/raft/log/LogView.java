@@ -4,14 +4,15 @@ import dev.balsa.raft.Check;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The core's in-memory view of the log: the terms of all entries, and a suffix of the entries themselves. Stored
  * entries (those in segments) are evicted when they exceed the cache limit.
  *
- * <p>The entry at {@link #storedIndex} is never evicted and stored entries are never truncated. The last entry, which
- * the entry factory needs, is therefore always in memory, or represented by an {@link UnreadableEntry}.
+ * <p>Stored entries are never truncated, and the one at {@link #storedIndex} is evicted only if it is large. The last
+ * entry, which the entry factory needs, is therefore always in memory, or represented by an {@link UnreadableEntry}.
  */
 public final class LogView {
     private SnapshotMetadata snapshot;
@@ -22,7 +23,7 @@ public final class LogView {
     private long storedIndex;
 
     /**
-     * Placeholder for the entry at {@link #storedIndex} if it was unreadable at startup. Cleared when that index
+     * Placeholder for the entry at {@link #storedIndex} if it is large or was unreadable. Cleared when that index
      * advances.
      */
     private @Nullable UnreadableEntry unreadable;
@@ -180,6 +181,22 @@ public final class LogView {
         while (cachedBytes > limitBytes && window.firstIndex() < storedIndex) {
             cachedBytes -= window.get(window.firstIndex()).sizeBytes();
             window.removeFirst();
+        }
+    }
+
+    /**
+     * Replaces the last stored entry by a placeholder if it is large. Idle groups would otherwise fill the heap.
+     *
+     * @param context returns {@link UnreadableEntry#context}
+     */
+    public void evictLargeEntry(Function<Entry, byte[]> context) {
+        if (window.contains(storedIndex) && window.get(storedIndex).sizeBytes() > Entry.MAX_RESIDENT_BYTES) {
+            Entry entry = window.get(storedIndex);
+            unreadable = new UnreadableEntry(entry.id(), context.apply(entry));
+            while (window.firstIndex() <= storedIndex) {
+                window.removeFirst();
+            }
+            cachedBytes = 0;
         }
     }
 

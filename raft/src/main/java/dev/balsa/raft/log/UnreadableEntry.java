@@ -5,8 +5,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Placeholder for the last entry in the segments if it is corrupt. The entry is committed and will be repaired from a
- * peer. Until then entries can be appended after it, but it cannot be replicated or applied.
+ * Placeholder for the last entry in the segments if it is too large to keep in memory, or corrupt. Entries can be
+ * appended after it. A corrupt entry cannot be replicated or applied until it has been repaired from a peer.
  *
  * @param context see {@link SnapshotMetadata#context}
  */

@@ -1,5 +1,6 @@
 package dev.balsa.raft.message;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.Entry;
@@ -35,8 +36,16 @@ public sealed interface RaftMessage {
         }
     }
 
-    /** The sender's log equals the leader's up to {@code durableIndex}, and that much is on its disk. Cumulative. */
-    record AppendAccepted(int term, long session, long durableIndex) implements RaftMessage {}
+    /**
+     * The sender's log equals the leader's up to {@code durableIndex}, and that much is on its disk. Cumulative.
+     *
+     * @param hasReaders the sender serves reads, so the leader reports each commit to it at once
+     */
+    record AppendAccepted(int term, long session, long durableIndex, boolean hasReaders) implements RaftMessage {
+        public AppendAccepted(int term, long session, long durableIndex) {
+            this(term, session, durableIndex, false);
+        }
+    }
 
     /**
      * @param rejectedPrevIndex the {@code prevIndex} of the rejected request
@@ -50,22 +59,32 @@ public sealed interface RaftMessage {
 
     /**
      * @param round the heartbeat round number, echoed in the response
-     * @param commitIndex capped at the receiver's match index
+     * @param commitIndex capped at the receiver's match index, unless the receiver has readers or is silent
      */
     record Heartbeat(int term, long round, long commitIndex) implements RaftMessage {}
 
     /**
      * @param durableIndex the highest durable index that matches this leader's log
      * @param disk the sender's disk state
+     * @param hasReaders as in {@link AppendAccepted}
      */
-    record HeartbeatResponse(int term, long round, long durableIndex, DiskState disk) implements RaftMessage {
+    record HeartbeatResponse(int term, long round, long durableIndex, DiskState disk, boolean hasReaders)
+            implements RaftMessage {
+        public HeartbeatResponse(int term, long round, long durableIndex, DiskState disk) {
+            this(term, round, durableIndex, disk, false);
+        }
+
         public HeartbeatResponse(int term, long round, long durableIndex) {
             this(term, round, durableIndex, DiskState.HEALTHY);
         }
     }
 
     /** Instructs an up-to-date voter to campaign immediately, without a pre-vote (Raft thesis, section 3.10). */
-    record TimeoutNow(int term) implements RaftMessage {}
+    record TimeoutNow(int term, CampaignReason reason) implements RaftMessage {
+        public TimeoutNow(int term) {
+            this(term, CampaignReason.UNKNOWN);
+        }
+    }
 
     /**
      * A snapshot chunk for a peer whose log ends before the leader's starts (Raft paper, section 7). Each chunk of a

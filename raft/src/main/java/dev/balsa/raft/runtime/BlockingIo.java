@@ -21,6 +21,11 @@ final class BlockingIo {
         void run() throws IOException;
     }
 
+    /** A blocking read of entries. */
+    interface Read {
+        List<Entry> run() throws IOException;
+    }
+
     /** Called on the event loop. */
     interface ReadListener {
         /** @param failure null on success, in which case {@code entries} are contiguous from the requested index */
@@ -61,9 +66,13 @@ final class BlockingIo {
 
     /** @return false if too many tasks are in flight, in which case the callback is not called */
     boolean submitRead(GroupLog log, long fromIndex, int maxBytes, ReadListener callback) {
+        return submitRead(() -> log.read(fromIndex, maxBytes), fromIndex, callback);
+    }
+
+    /** Submits a read that must return the entries from {@code fromIndex} on. */
+    boolean submitRead(Read source, long fromIndex, ReadListener callback) {
         List<Entry> entries = new ArrayList<>();
-        return submit(
-                () -> entries.addAll(read(log, fromIndex, maxBytes)), failure -> callback.onComplete(entries, failure));
+        return submit(() -> entries.addAll(read(source, fromIndex)), failure -> callback.onComplete(entries, failure));
     }
 
     /**
@@ -104,9 +113,9 @@ final class BlockingIo {
         }
     }
 
-    private static List<Entry> read(GroupLog log, long fromIndex, int maxBytes) throws IOException {
+    private static List<Entry> read(Read source, long fromIndex) throws IOException {
         try {
-            List<Entry> entries = log.read(fromIndex, maxBytes);
+            List<Entry> entries = source.run();
             requireContiguous(entries, fromIndex);
             return entries;
         } catch (RuntimeException e) {

@@ -26,6 +26,11 @@ public interface CatchUpThrottle {
 
     boolean appliesTo(RaftGroupId group, ReplicaId learner);
 
+    /** Whether a reassignment is adding this replica, with or without a throttle. */
+    default boolean isMoveTarget(RaftGroupId group, ReplicaId replica) {
+        return false;
+    }
+
     /** Takes bytes from the budget. If it returns false, the caller tries again on the next tick. */
     boolean tryAcquire(int bytes);
 

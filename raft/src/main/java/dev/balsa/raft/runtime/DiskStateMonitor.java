@@ -1,8 +1,10 @@
 package dev.balsa.raft.runtime;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.TransferFailure;
 import dev.balsa.raft.log.DiskState;
+import dev.balsa.raft.log.Entry;
 
 /**
  * Reports disk state changes to the core and transfers leadership away from an unhealthy disk. If no other voter is
@@ -31,9 +33,22 @@ final class DiskStateMonitor {
         return disk.capacity() != DiskState.Capacity.CONGESTED && !(disk.shouldNotLead() && group.isLeader());
     }
 
+    /** The owner of the host announces only the start of a disk problem, so the group polls for what follows. */
+    boolean isHealthy() {
+        return disk.equals(DiskState.HEALTHY);
+    }
+
     /** Call it before a message. All groups share the reserve, so it can run out between two polls. */
     void pollIfOnReserve() {
         if (disk.capacity() == DiskState.Capacity.RESERVE) {
+            poll();
+        }
+    }
+
+    /** Call it before an entry is admitted. A disk with room for regular entries may have none for a large one. */
+    void pollIfLarge(int entryBytes) {
+        if (entryBytes > Entry.MAX_REGULAR_BYTES) {
+            group.log().expectLargeEntry(entryBytes);
             poll();
         }
     }
@@ -58,7 +73,8 @@ final class DiskStateMonitor {
                 && group.isLeader()
                 && group.status().tick() >= nextTransferTick) {
             isTransferring = true;
-            group.transfer(null, new RetryScheduler());
+            boolean isOnlySlow = disk.isSlow() && !disk.isFull() && !disk.isCorrupt();
+            group.transfer(null, isOnlySlow ? CampaignReason.SLOW_BROKER : CampaignReason.DISK, new RetryScheduler());
         }
     }
 

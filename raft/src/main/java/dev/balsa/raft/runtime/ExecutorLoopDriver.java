@@ -32,6 +32,7 @@ final class ExecutorLoopDriver implements LoopDriver {
     // Accessed only on the executor's thread.
     private @Nullable GroupLoop loop;
     private @Nullable Future<?> tickTimer;
+    private long tickTimerNanos;
     private long sliceEndNanos;
 
     /** @param executor single-threaded; must accept tasks until {@link #stop} returns */
@@ -107,9 +108,11 @@ final class ExecutorLoopDriver implements LoopDriver {
     }
 
     private void becomeIdle(GroupLoop groupLoop) {
-        if (tickTimer == null) {
-            tickTimer = executor.schedule(
-                    this::onTickTimer, groupLoop.nextTickNanos() - clock.nanos(), TimeUnit.NANOSECONDS);
+        long dueNanos = groupLoop.nextTickNanos();
+        if (tickTimer == null || dueNanos != tickTimerNanos) {
+            cancelTickTimer();
+            tickTimerNanos = dueNanos;
+            tickTimer = executor.schedule(this::onTickTimer, dueNanos - clock.nanos(), TimeUnit.NANOSECONDS);
         }
         isIdle.set(true);
         // Recheck after setting the flag: work enqueued before that did not trigger a wake-up.
@@ -123,10 +126,14 @@ final class ExecutorLoopDriver implements LoopDriver {
         wake();
     }
 
-    private void end() {
+    private void cancelTickTimer() {
         if (tickTimer != null) {
             tickTimer.cancel(false);
         }
+    }
+
+    private void end() {
+        cancelTickTimer();
         terminated.countDown();
     }
 }

@@ -59,10 +59,24 @@ public interface GroupListener {
     }
 
     /**
-     * Whether the group may stop its heartbeats while it is idle, and have its elections paced. Asked once, at startup.
+     * Whether a request is waiting here. Asked after each tick. Unlike {@link RaftGroup#onClientWaiting}, this keeps
+     * the group ahead in paced elections however long it sleeps.
      */
+    default boolean hasWaitingClients() {
+        return false;
+    }
+
+    /** Whether the group may stop its heartbeats while it is idle. Asked once, at startup. */
     default boolean mayQuiesce() {
         return false;
+    }
+
+    /**
+     * Whether a group that may quiesce waits for its turn to campaign. Only a few groups, on which others depend,
+     * should return false. Asked once, at startup.
+     */
+    default boolean isPaced() {
+        return true;
     }
 
     /** The replica has halted permanently. */

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The log storage of one replica. Except for {@link #read}, methods are called only on the group's event loop and never
+ * The log storage of one replica. Except for reads, methods are called only on the group's event loop and never
  * block.
  */
 public interface GroupLog {
@@ -19,6 +19,16 @@ public interface GroupLog {
 
     /** Entries up to this index are committed and may move to segments once locally durable. */
     void onCommitted(long commitIndex);
+
+    /**
+     * Announces an entry above {@link Entry#MAX_REGULAR_BYTES}, so that {@link #diskState} tells whether it fits.
+     */
+    default void expectLargeEntry(int sizeBytes) {}
+
+    /** Whether large entries of any group explain why writes take longer than an election timeout. */
+    default boolean isDiskBusy() {
+        return false;
+    }
 
     /** The current disk state. Polled frequently. */
     default DiskState diskState() {
@@ -35,4 +45,18 @@ public interface GroupLog {
      * @throws IOException if the range is not in segments, is unreadable or is corrupt
      */
     List<Entry> read(long fromIndex, int maxBytes) throws IOException;
+
+    /** Whether a read for a lagging peer that can wait for the next tick should do so, in favor of writes. */
+    default boolean shouldCatchUpYield() {
+        return false;
+    }
+
+    /**
+     * As {@link #read}, and counts the read as background work.
+     *
+     * @param mayYield whether the caller has consulted {@link #shouldCatchUpYield}
+     */
+    default List<Entry> readForCatchUp(long fromIndex, int maxBytes, boolean mayYield) throws IOException {
+        return read(fromIndex, maxBytes);
+    }
 }

@@ -6,6 +6,7 @@ import dev.balsa.raft.core.Input;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.liveness.PeerLiveness;
 import dev.balsa.raft.liveness.Route;
+import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.membership.Configuration;
 import dev.balsa.raft.message.RaftMessage;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -68,6 +70,7 @@ final class GroupLoop {
     private final AtomicInteger quiescentReplicas = new AtomicInteger();
 
     private final AtomicReference<ElectionCounts> elections = new AtomicReference<>(ElectionCounts.NONE);
+    private final Map<Integer, Long> replicaLag = new ConcurrentHashMap<>();
     private final Map<RaftGroupId, HostedGroup> groups = new LinkedHashMap<>();
     private final Map<Integer, ReplicaId> lastSeen = new HashMap<>();
     private final Outbox outbox = new Outbox();
@@ -167,6 +170,16 @@ final class GroupLoop {
         }
     }
 
+    void onCopyEnded(GroupLog log, Consumer<CatchUpWrites> report) {
+        execute(() -> {
+            completeDurableWrites();
+            HostedGroup group = groups.get(log.descriptor().group());
+            if (group != null && group.log().equals(log)) {
+                report.accept(group.writes());
+            }
+        });
+    }
+
     void onJournalFailed(String cause) {
         execute(() -> onStoreFailed(cause));
         dependencies.failures().onHostFailed(cause);
@@ -174,6 +187,11 @@ final class GroupLoop {
 
     void countElections(ElectionCounts added) {
         elections.accumulateAndGet(added, ElectionCounts::plus);
+    }
+
+    /** This loop's share of {@link MultiRaftHost#replicaLag}. Thread-safe. */
+    Map<Integer, Long> replicaLag() {
+        return replicaLag;
     }
 
     ElectionCounts elections() {
@@ -224,8 +242,12 @@ final class GroupLoop {
         return hasDurableWrites || !dirty.isEmpty() || !mailbox.isEmpty() || !scans.isEmpty();
     }
 
+    /** The time until which the thread may sleep. The next iteration first runs the empty ticks that it has missed. */
     long nextTickNanos() {
-        return ticks.nextNanos();
+        long dueTick = deadlines.earliestTick();
+        return dueTick > ticks.tick() + 1 && sleepers.isIdle()
+                ? ticks.deferUntil(Math.min(dueTick, liveness.dueTick()))
+                : ticks.nextNanos();
     }
 
     void start(HostedGroup group) {
@@ -247,7 +269,8 @@ final class GroupLoop {
     void resignAll() {
         int quiescent = 0;
         for (HostedGroup group : groups.values()) {
-            if (group.isLeader() && (!group.isQuiescent() || ++quiescent <= MAX_QUIESCENT_HANDOVERS)) {
+            if (group.isLeader()
+                    && (!group.isQuiescent() || !group.isPaced() || ++quiescent <= MAX_QUIESCENT_HANDOVERS)) {
                 group.step(new Input.Resign());
             }
         }
@@ -263,9 +286,15 @@ final class GroupLoop {
         if (isStoreFailed) {
             return;
         }
-        JournalWriteQueue queue =
-                Objects.requireNonNull(writeQueues.get(dependencies.store().journalOf(group.log())));
-        queue.write(group, write);
+        writeQueueOf(group).write(group, write);
+    }
+
+    boolean tryCopy(HostedGroup group, List<Entry> entries, long lagBytes, boolean mayYield) {
+        return writeQueueOf(group).tryCopy(group.log(), entries, lagBytes, mayYield);
+    }
+
+    private JournalWriteQueue writeQueueOf(HostedGroup group) {
+        return Objects.requireNonNull(writeQueues.get(dependencies.store().journalOf(group.log())));
     }
 
     void post(GroupMessage message) {

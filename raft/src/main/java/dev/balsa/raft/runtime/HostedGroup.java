@@ -1,5 +1,6 @@
 package dev.balsa.raft.runtime;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Effects;
@@ -44,6 +45,7 @@ final class HostedGroup implements RaftGroup {
     private final GroupTicks ticks;
     private final Effects effects = new Effects();
     private final ListenerEventQueue events;
+    private final CatchUpWrites writes;
     private final PeerReads peerReads;
     private final CommitDelivery delivery;
     private final SnapshotInstaller installer;
@@ -82,13 +84,15 @@ final class HostedGroup implements RaftGroup {
         this.core = newCore.apply(liveness);
         this.ticks = new GroupTicks(this, loop.ticks(), loop.deadlines(), core, settings.electionTicksMin());
         this.events = new ListenerEventQueue(core, effects);
+        this.writes = new CatchUpWrites(this, loop);
         this.peerReads = new PeerReads(this, loop.blockingIo(), loop.throttle());
         this.delivery = new CommitDelivery(
                 this, core, loop.blockingIo(), loop.settings().deliveryBytes(), entries, applied);
         this.installer = new SnapshotInstaller(this, loop.blockingIo(), delivery);
         this.snapshotReads = new SnapshotReads(this, loop.blockingIo(), loop.throttle());
         this.diskMonitor = new DiskStateMonitor(this);
-        this.monitor = new ReplicaMonitor(log, core, loop::countElections, loop.statsChanges()::incrementAndGet);
+        this.monitor = new ReplicaMonitor(
+                log, core, loop.replicaLag(), loop::countElections, loop.statsChanges()::incrementAndGet);
         this.appliedAtStart = applied.index();
         this.listener = listener.apply(this);
     }
@@ -121,6 +125,7 @@ final class HostedGroup implements RaftGroup {
             reject(token);
             return;
         }
+        proposals.forEach(proposal -> diskMonitor.pollIfLarge(proposal.sizeBytes()));
         try {
             ticks.step(new Input.Propose(token, proposals), effects);
         } catch (GuardedEntryFactory.EntryCreationException failure) {
@@ -158,8 +163,8 @@ final class HostedGroup implements RaftGroup {
     }
 
     @Override
-    public void transfer(@Nullable ReplicaId target, TransferCallback done) {
-        request(new Input.Transfer(calls.add(done), target));
+    public void transfer(@Nullable ReplicaId target, CampaignReason reason, TransferCallback done) {
+        request(new Input.Transfer(calls.add(done), target, reason));
     }
 
     @Override
@@ -230,6 +235,20 @@ final class HostedGroup implements RaftGroup {
     }
 
     @Override
+    public OptionalLong leaderCommitIndex(long nowNanos) {
+        OptionalLong until =
+                isRunning() && installer.isIdle() ? ticks.leaseEndNanos(core.followingTick()) : OptionalLong.empty();
+        return until.isPresent() && nowNanos - until.getAsLong() < 0
+                ? OptionalLong.of(core.leaderCommitIndex())
+                : OptionalLong.empty();
+    }
+
+    @Override
+    public void setHasReaders(boolean hasReaders) {
+        step(new Input.ReadersChanged(hasReaders));
+    }
+
+    @Override
     public List<Entry> inMemory(long fromIndex, long toIndex, int maxBytes) {
         long last = Math.min(toIndex, core.status().lastIndex());
         if (fromIndex < core.firstIndexInMemory() || fromIndex > last) {
@@ -269,6 +288,10 @@ final class HostedGroup implements RaftGroup {
         return new ReplicaInspection(id, status(), core.tail(), core.lastEntry());
     }
 
+    long commitIndex() {
+        return core.commitIndex();
+    }
+
     SnapshotMetadata base() {
         return core.base();
     }
@@ -292,7 +315,18 @@ final class HostedGroup implements RaftGroup {
                 && core.status().configuration().learners().contains(peer);
     }
 
+    /** Whether the group is at full strength without this replica, whose catch-up is therefore background work. */
+    boolean isMoveTarget(ReplicaId replica) {
+        return loop.throttle().isMoveTarget(id, replica)
+                && !core.status().configuration().isVoter(replica);
+    }
+
+    /** Thread-safe. Does not wake the listener, since every broker heartbeat calls it. */
     void addObserver(ReplicaId replica) {
+        loop.execute(() -> greetIfUnknown(replica));
+    }
+
+    private void greetIfUnknown(ReplicaId replica) {
         // A hello from a known peer would count as contact, and could hide the loss of the quorum.
         if (isLeader()
                 && !replica.equals(self)
@@ -303,6 +337,10 @@ final class HostedGroup implements RaftGroup {
 
     boolean isRunning() {
         return !isHalted && !isStopping;
+    }
+
+    boolean isPaced() {
+        return liveness.isPaced();
     }
 
     boolean isQuiescent() {
@@ -321,7 +359,7 @@ final class HostedGroup implements RaftGroup {
 
     void start() {
         ticks.begin();
-        liveness.start(listener.mayQuiesce());
+        liveness.start(listener.mayQuiesce(), listener.isPaced());
         diskMonitor.poll();
         if (appliedAtStart < core.base().id().index()) {
             installer.resume(core.base());
@@ -336,8 +374,10 @@ final class HostedGroup implements RaftGroup {
     }
 
     void receive(GroupMessage message) {
-        if (isRunning() && message.message() instanceof RaftMessage.AppendEntries) {
+        if (isRunning() && message.message() instanceof RaftMessage.AppendEntries append) {
+            append.entries().forEach(entry -> diskMonitor.pollIfLarge(entry.sizeBytes()));
             diskMonitor.pollIfOnReserve();
+            writes.onLeaderCommit(append.commitIndex());
         }
         step(new Input.Received(message.from(), message.message()));
     }
@@ -345,6 +385,9 @@ final class HostedGroup implements RaftGroup {
     /** Most ticks have no effects, so the group is marked dirty only if needed. */
     void tick() {
         if (!ticks.isCoreDue() || !tryStep(TICK)) {
+            return;
+        }
+        if (!isQuiescent && log.isDiskBusy() && !tryStep(new Input.DiskBusy())) {
             return;
         }
         if (!(effects.isEmpty() && events.isEmpty())) {
@@ -403,7 +446,7 @@ final class HostedGroup implements RaftGroup {
             if (snapshot != null) {
                 installer.onLogResetStarted(persist.seq(), snapshot);
             }
-            loop.write(this, persist);
+            writes.submit(persist);
             peerReads.onAppended(persist.entries());
         }
         effects.sends().forEach(this::post);
@@ -412,6 +455,10 @@ final class HostedGroup implements RaftGroup {
         effects.snapshotWrites().forEach(installer::stage);
         effects.clear();
         events.onEffectsCleared();
+    }
+
+    CatchUpWrites writes() {
+        return writes;
     }
 
     void onWriteStarted() {
@@ -450,6 +497,7 @@ final class HostedGroup implements RaftGroup {
             installer.tick(nowNanos);
             delivery.run();
             callListener(application -> application.onTick(nowNanos));
+            liveness.setHasWaitingRequests(listener.hasWaitingClients());
             scheduleMaintenance(nowNanos);
         }
     }
@@ -461,7 +509,7 @@ final class HostedGroup implements RaftGroup {
         NextTick next = isIdle ? listener.nextTick(nowNanos) : NextTick.NOW;
         if (maySleep && next.delayNanos() > 0) {
             ticks.sleep(next.delayNanos());
-            loop.sleepers().add(this, loop.ticks().tick());
+            loop.sleepers().add(this, loop.ticks().tick(), next.isPolled() || !diskMonitor.isHealthy());
         } else {
             ticks.onMaintenanceDone(next.isIdle());
             loop.sleepers().remove(this);
@@ -494,6 +542,8 @@ final class HostedGroup implements RaftGroup {
     /** Stops the group and runs {@code task} once no I/O is in flight. */
     void stop(Runnable task) {
         isStopping = true;
+        monitor.onStopped();
+        writes.moveToJournal();
         leaveSessions();
         failPendingCalls();
         snapshotReads.closeAll();

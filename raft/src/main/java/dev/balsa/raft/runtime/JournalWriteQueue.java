@@ -1,8 +1,10 @@
 package dev.balsa.raft.runtime;
 
 import dev.balsa.raft.core.Persist;
+import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.SnapshotMetadata;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -28,6 +30,16 @@ final class JournalWriteQueue implements WriterListener {
     }
 
     @Override
+    public void onCopied(GroupLog log, long index) {
+        loop.onCopyEnded(log, writes -> writes.onCopied(index));
+    }
+
+    @Override
+    public void onCopyFailed(GroupLog log) {
+        loop.onCopyEnded(log, CatchUpWrites::moveToJournal);
+    }
+
+    @Override
     public void onStored(GroupLog log, long index) {
         loop.onStored(log, index);
     }
@@ -48,6 +60,10 @@ final class JournalWriteQueue implements WriterListener {
         long ticket = writer.append(group.log(), write);
         group.onWriteStarted();
         writes.add(new PendingWrite(ticket, group, write.seq(), write.sendAfterPersist()));
+    }
+
+    boolean tryCopy(GroupLog log, List<Entry> entries, long lagBytes, boolean mayYield) {
+        return writer.tryCopy(log, entries, lagBytes, mayYield);
     }
 
     boolean hasDurableWrites() {

@@ -85,7 +85,10 @@ public final class MultiRaftHost implements RaftHost {
         }
         boolean hasMoreWork = false;
         for (GroupLoop loop : loops) {
-            hasMoreWork |= loop.iterate(nowNanos);
+            // As with a thread, so that simulations cover the ticks that an idle loop defers.
+            if (nowNanos - loop.nextTickNanos() >= 0 || loop.hasWork()) {
+                hasMoreWork |= loop.iterate(nowNanos);
+            }
         }
         return hasMoreWork;
     }
@@ -207,6 +210,16 @@ public final class MultiRaftHost implements RaftHost {
         }
     }
 
+    /**
+     * Returns, by broker id, the committed entries that out-of-sync replicas lack in the groups that this host leads.
+     * Thread-safe; visits no replica.
+     */
+    public Map<Integer, Long> replicaLag() {
+        Map<Integer, Long> total = new TreeMap<>();
+        loops.forEach(loop -> loop.replicaLag().forEach((broker, entries) -> total.merge(broker, entries, Long::sum)));
+        return total;
+    }
+
     /** A number that grows after every change of {@link #replicaStats}. Thread-safe. */
     public long replicaStatsVersion() {
         return loops.stream().mapToLong(loop -> loop.statsChanges().get()).sum();
@@ -251,6 +264,11 @@ public final class MultiRaftHost implements RaftHost {
         return loops.stream().mapToInt(GroupLoop::quiescentReplicas).sum();
     }
 
+    /** The number of replicas that are not {@linkplain #quiescentReplicas quiescent}. Thread-safe. */
+    public int awakeReplicas() {
+        return groups.size() - quiescentReplicas();
+    }
+
     /** Completes once every event loop has run the tasks that are queued now. Thread-safe. */
     public CompletableFuture<Void> probeLoops() {
         return CompletableFuture.allOf(loops.stream()
@@ -265,7 +283,7 @@ public final class MultiRaftHost implements RaftHost {
     public void addObserver(RaftGroupId id, ReplicaId replica) {
         HostedGroup group = groups.get(id);
         if (group != null) {
-            group.execute(() -> group.addObserver(replica));
+            group.addObserver(replica);
         }
     }
 

@@ -4,11 +4,12 @@ package dev.balsa.raft.runtime;
  * When a listener needs its next tick if no event occurs. Most of a broker's thousands of groups are idle, and ticking
  * them would dominate their cost.
  *
- * @param delayNanos how long a quiescent group may sleep: 0 for not at all, {@link Long#MAX_VALUE} for no deadline.
- *     Even without a deadline, the host ticks a few sleeping groups in turn
+ * @param delayNanos how long a quiescent group may sleep: 0 for not at all, {@link Long#MAX_VALUE} for no deadline
  * @param isIdle whether no request is waiting, so that a group that stays awake needs only a tick every half second
+ * @param isPolled whether the listener waits for a change that no event announces. The host ticks a few such groups in
+ *     turn while they sleep
  */
-public record NextTick(long delayNanos, boolean isIdle) {
+public record NextTick(long delayNanos, boolean isIdle, boolean isPolled) {
     /** The listener needs every tick. */
-    public static final NextTick NOW = new NextTick(0, false);
+    public static final NextTick NOW = new NextTick(0, false, false);
 }

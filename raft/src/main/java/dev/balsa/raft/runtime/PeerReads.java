@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads segments for a group's lagging peers, one read at a time per peer. A rejected or failed read completes empty on
- * the next tick rather than immediately, so that the core's retries cannot spin. A throttled read waits for its budget.
+ * the next tick rather than immediately, so that the core's retries cannot spin. A throttled read waits for its budget,
+ * and a read for the target of a move yields to writes.
  */
 final class PeerReads {
     /** Enough attempts to outlast a transient fault, such as running out of file descriptors. */
@@ -35,8 +36,10 @@ final class PeerReads {
     private final Map<ReplicaId, Effects.Read> next = new HashMap<>();
     private final List<Effects.Read> deferred = new ArrayList<>();
     private final Map<ReplicaId, Effects.Read> throttled = new LinkedHashMap<>();
-    /** The throttled learners, and the ticks since each one last needed a read. */
+    /** The targets of moves, and the ticks since each one last needed a read. */
     private final Map<ReplicaId, Integer> catchingUp = new HashMap<>();
+
+    private final Map<ReplicaId, LagTrend> trends = new HashMap<>();
 
     private int consecutiveFailures;
 
@@ -56,7 +59,7 @@ final class PeerReads {
     }
 
     boolean isIdle() {
-        return deferred.isEmpty() && catchingUp.isEmpty();
+        return deferred.isEmpty() && throttled.isEmpty() && catchingUp.isEmpty();
     }
 
     /**
@@ -65,7 +68,9 @@ final class PeerReads {
      */
     void onAppended(List<Entry> entries) {
         if (!catchingUp.isEmpty()) {
-            throttle.release(catchingUp.size() * sizeBytes(entries));
+            long learners =
+                    catchingUp.keySet().stream().filter(group::isThrottled).count();
+            throttle.release(learners * sizeBytes(entries));
         }
     }
 
@@ -77,6 +82,7 @@ final class PeerReads {
         if (!catchingUp.isEmpty()) {
             catchingUp.replaceAll((_, ticks) -> ticks + 1);
             catchingUp.values().removeIf(ticks -> ticks > CATCH_UP_IDLE_TICKS);
+            trends.keySet().retainAll(catchingUp.keySet());
         }
         if (!throttled.isEmpty()) {
             List<Effects.Read> waiting = group.isLeader() ? List.copyOf(throttled.values()) : List.of();
@@ -94,15 +100,23 @@ final class PeerReads {
     private void start(Effects.Read read) {
         throttled.remove(read.forPeer());
         boolean isThrottled = group.isThrottled(read.forPeer());
-        if (isThrottled) {
+        LagTrend trend = null;
+        if (isThrottled || group.isMoveTarget(read.forPeer())) {
             catchingUp.put(read.forPeer(), 0);
+            trend = trends.computeIfAbsent(read.forPeer(), _ -> new LagTrend());
         }
+        long lagEntries = group.commitIndex() - read.fromIndex();
+        boolean mayYield = trend != null && trend.isShrinking(lagEntries);
         int maxBytes = isThrottled ? Math.min(read.maxBytes(), THROTTLED_READ_BYTES) : read.maxBytes();
-        if (isThrottled && !throttle.tryAcquire(maxBytes)) {
+        if ((mayYield && group.log().shouldCatchUpYield()) || (isThrottled && !throttle.tryAcquire(maxBytes))) {
             throttled.put(read.forPeer(), read);
             return;
         }
-        boolean started = reads.submitRead(group.log(), read.fromIndex(), maxBytes, (entries, failure) -> {
+        if (trend != null) {
+            trend.onStep(lagEntries);
+        }
+        BlockingIo.Read source = () -> group.log().readForCatchUp(read.fromIndex(), maxBytes, mayYield);
+        boolean started = reads.submitRead(source, read.fromIndex(), (entries, failure) -> {
             if (isThrottled) {
                 throttle.release(maxBytes - sizeBytes(entries));
             }

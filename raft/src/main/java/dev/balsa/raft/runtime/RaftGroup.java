@@ -1,5 +1,6 @@
 package dev.balsa.raft.runtime;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.PeerStatus;
@@ -52,7 +53,7 @@ public interface RaftGroup {
      *
      * @param target a voter, or null for the most up-to-date one
      */
-    void transfer(@Nullable ReplicaId target, TransferCallback done);
+    void transfer(@Nullable ReplicaId target, CampaignReason reason, TransferCallback done);
 
     /**
      * Proposes a single-server change: adding or removing a learner, promoting a caught-up learner, or demoting or
@@ -110,6 +111,17 @@ public interface RaftGroup {
      * which should test {@code nowNanos - until < 0}.
      */
     OptionalLong readsUntilNanos();
+
+    /**
+     * The highest index known to be committed, if this replica is fit to serve reads as a follower: it is a voter with
+     * a healthy disk, installs no snapshot, and has heard from its leader within an election timeout.
+     */
+    default OptionalLong leaderCommitIndex(long nowNanos) {
+        return OptionalLong.empty();
+    }
+
+    /** Sets whether this follower serves reads. While it does, its leader reports each commit at once. */
+    default void setHasReaders(boolean hasReaders) {}
 
     /**
      * Entries from {@code fromIndex} on that are still in memory, up to and including {@code toIndex}; empty if the

@@ -5,9 +5,8 @@ import java.util.SequencedMap;
 import java.util.function.Consumer;
 
 /**
- * The groups of an event loop whose maintenance has no deadline. A fixed number of them is woken per tick, longest
- * asleep first, for what no event announces: expired records, a change of the disk's state. The cost is therefore
- * constant, and the delay grows with the number of groups. Event loop only.
+ * The groups of an event loop whose maintenance is suspended. Most cost nothing until {@link #hurry}. Of those that
+ * wait for a change that no event announces, a fixed number is woken per tick, longest asleep first. Event loop only.
  */
 final class Sleepers<M> {
     static final int WAKES_PER_TICK = 16;
@@ -19,33 +18,51 @@ final class Sleepers<M> {
     /** The tick at which each member fell asleep, in that order. */
     private final SequencedMap<M, Long> sleeping = new LinkedHashMap<>();
 
+    /** A subset of {@link #sleeping}. */
+    private final SequencedMap<M, Long> polled = new LinkedHashMap<>();
+
     private long lastTick;
     private long hurryUpToTick = -1;
 
-    void add(M member, long tick) {
+    void add(M member, long tick, boolean isPolled) {
         sleeping.putLast(member, tick);
+        if (isPolled) {
+            polled.putLast(member, tick);
+        } else {
+            polled.remove(member);
+        }
     }
 
     void remove(M member) {
         sleeping.remove(member);
+        polled.remove(member);
     }
 
-    /** Wakes the members that sleep now at a higher rate. */
+    /** Wakes all members that sleep now, over the next ticks. */
     void hurry() {
         hurryUpToTick = lastTick;
     }
 
+    /** Whether the next tick wakes no member. */
+    boolean isIdle() {
+        return !hasSleptSince(sleeping, hurryUpToTick) && !hasSleptSince(polled, lastTick + 1 - MIN_SLEEP_TICKS);
+    }
+
     void onTick(long tick, Consumer<M> wake) {
         lastTick = tick;
-        for (int woken = 0; !sleeping.isEmpty(); woken++) {
-            long sinceTick = sleeping.firstEntry().getValue();
-            boolean isDue = sinceTick <= hurryUpToTick
-                    ? woken < HURRIED_WAKES_PER_TICK
-                    : woken < WAKES_PER_TICK && tick - sinceTick >= MIN_SLEEP_TICKS;
-            if (!isDue) {
-                return;
-            }
-            wake.accept(sleeping.pollFirstEntry().getKey());
+        wakeOldest(sleeping, hurryUpToTick, HURRIED_WAKES_PER_TICK, wake);
+        wakeOldest(polled, tick - MIN_SLEEP_TICKS, WAKES_PER_TICK, wake);
+    }
+
+    private void wakeOldest(SequencedMap<M, Long> members, long sinceTick, int maxCount, Consumer<M> wake) {
+        for (int woken = 0; woken < maxCount && hasSleptSince(members, sinceTick); woken++) {
+            M member = members.firstEntry().getKey();
+            remove(member);
+            wake.accept(member);
         }
+    }
+
+    private boolean hasSleptSince(SequencedMap<M, Long> members, long tick) {
+        return !members.isEmpty() && members.firstEntry().getValue() <= tick;
     }
 }

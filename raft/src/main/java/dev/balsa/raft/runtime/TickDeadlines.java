@@ -27,6 +27,7 @@ final class TickDeadlines<M> {
 
     private final List<Slot<M>> slots = new ArrayList<>();
     private long[] dueTicks = new long[16];
+    private long earliestTick = NEVER;
 
     /** Adds a member that is due immediately. */
     Slot<M> add(M member) {
@@ -62,12 +63,23 @@ final class TickDeadlines<M> {
             }
         }
         dueTicks[slot.index] = tick;
+        earliestTick = Math.min(earliestTick, tick);
+    }
+
+    /** No member is due before this tick. */
+    long earliestTick() {
+        return earliestTick;
     }
 
     /** The members due at or before this tick. */
     List<M> due(long tick) {
+        if (tick < earliestTick) {
+            return List.of();
+        }
+        earliestTick = NEVER;
         List<M> due = new ArrayList<>();
         for (int i = 0; i < slots.size(); i++) {
+            earliestTick = Math.min(earliestTick, dueTicks[i]);
             if (dueTicks[i] <= tick) {
                 due.add(slots.get(i).member);
             }

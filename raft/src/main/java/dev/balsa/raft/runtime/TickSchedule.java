@@ -19,6 +19,9 @@ final class TickSchedule {
      */
     private static final int MAX_BACKLOG_TICKS = 4;
 
+    /** Covers the longest ping interval, and bounds the extra ticks that a paused process replays. */
+    private static final int MAX_DEFERRED_TICKS = 4;
+
     private final long tickNanos;
     private final int maxCatchUp;
     private final long[] nanosOfTick = new long[HISTORY_TICKS];
@@ -28,6 +31,7 @@ final class TickSchedule {
     private long nextStandstillNanos;
     private boolean hasBacklog;
     private int backlogTicks;
+    private long deferredTicks;
 
     TickSchedule(long tickNanos, int maxCatchUp, long nowNanos) {
         this.tickNanos = tickNanos;
@@ -46,7 +50,15 @@ final class TickSchedule {
         }
         long missed = 1 + lateNanos / tickNanos;
         nextNanos += missed * tickNanos;
-        return (int) Math.min(missed, maxCatchUp);
+        int due = (int) Math.min(missed, maxCatchUp + deferredTicks);
+        deferredTicks = 0;
+        return due;
+    }
+
+    /** Returns the time of a future tick. The ticks before it may run late, and are not dropped. */
+    long deferUntil(long dueTick) {
+        deferredTicks = Math.clamp(dueTick - tick - 1, 0, MAX_DEFERRED_TICKS);
+        return nextNanos + deferredTicks * tickNanos;
     }
 
     /** Records a tick at {@code nowNanos}, which must be read before any of the tick's effects. */

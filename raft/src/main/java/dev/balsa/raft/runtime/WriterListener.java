@@ -9,6 +9,12 @@ public interface WriterListener {
     /** Everything up to this ticket is durable. */
     void onDurable(long ticket);
 
+    /** The {@linkplain LogWriter#tryCopy copied} entries up to the index and the log's earlier writes are durable. */
+    default void onCopied(GroupLog log, long index) {}
+
+    /** The log's unfinished copies must be appended instead. */
+    default void onCopyFailed(GroupLog log) {}
+
     /** The group's entries up to the index are stored in segments. */
     void onStored(GroupLog log, long index);
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.HardState;
 import dev.balsa.raft.membership.Configuration;
@@ -109,10 +110,10 @@ class LeadershipTransferTest {
         state.advanceCommit(2, out);
         out.clear();
         peer(2).advanceMatch(1);
-        transfer.nominate(out);
+        transfer.nominate(CampaignReason.UNKNOWN, out);
         assertEquals(List.of(), timeoutNowRecipients());
         peer(3).advanceMatch(2);
-        transfer.nominate(out);
+        transfer.nominate(CampaignReason.UNKNOWN, out);
         assertEquals(List.of(Replicas.replica(3)), timeoutNowRecipients());
     }
 }

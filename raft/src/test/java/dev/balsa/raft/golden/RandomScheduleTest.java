@@ -148,6 +148,8 @@ class RandomScheduleTest {
                 read(node);
             } else if (roll < 985) {
                 node.step(new Input.DiskChanged(DiskState.ofCode(random.nextInt(16))));
+            } else if (roll < 988) {
+                node.step(new Input.ReadersChanged(random.nextInt(4) > 0));
             } else if (roll < 993) {
                 node.openIteration();
             } else {

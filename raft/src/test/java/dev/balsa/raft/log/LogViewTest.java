@@ -259,4 +259,17 @@ class LogViewTest {
         assertThrows(InvariantViolation.class, () -> log.append(entry(4, 1)));
         assertEquals(List.of(), log.range(3, 2));
     }
+
+    @Test
+    void largeLastEntryLeavesMemoryOnceStored() {
+        LogView log = new LogView(recovered(6, 9, 6), 0);
+        Entry large = new Entry(10, log.lastTerm(), EntryKind.DATA, new byte[Entry.MAX_RESIDENT_BYTES + 1], null);
+        log.append(large);
+        log.evictLargeEntry(_ -> new byte[] {7});
+        assertEquals(large, log.last());
+        log.onStored(10, Long.MAX_VALUE);
+        log.evictLargeEntry(_ -> new byte[] {7});
+        assertEquals(11, log.firstIndexInMemory());
+        assertEquals(new UnreadableEntry(large.id(), new byte[] {7}), log.last());
+    }
 }

@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.TestSettings;
 import dev.balsa.raft.membership.Configuration;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class CatchUpThrottleTest {
@@ -20,10 +22,16 @@ class CatchUpThrottleTest {
     /** Applies to every peer, and refills only when the test or the host says so. */
     private static final class Budget implements CatchUpThrottle {
         long bytes = -1;
+        boolean isMove = true;
 
         @Override
         public boolean appliesTo(RaftGroupId group, ReplicaId learner) {
-            return true;
+            return isMove;
+        }
+
+        @Override
+        public boolean isMoveTarget(RaftGroupId group, ReplicaId replica) {
+            return isMove;
         }
 
         @Override
@@ -76,9 +84,49 @@ class CatchUpThrottleTest {
     }
 
     @Test
+    void moveYieldsToWritesButDoesNotFallFurtherBehind() {
+        budget.bytes = 0;
+        restartAsLearner();
+        int before = copied();
+        leader.store.log(GROUP).shouldCatchUpYield = true;
+        budget.bytes = Integer.MAX_VALUE;
+        cluster.run(1_000);
+        assertEquals(before, copied());
+        produce(100);
+        cluster.run(1_000);
+        assertEquals(before + 100, copied(), 5);
+        leader.store.log(GROUP).shouldCatchUpYield = false;
+        cluster.runUntil("the move ends", 5_000, () -> copied() == 400);
+    }
+
+    @Test
     void voterIsNeverThrottled() {
+        leader.store.log(GROUP).shouldCatchUpYield = true;
         cluster.boot(lagging);
         cluster.runUntil("the voter catches up without any budget", 5_000, () -> copied() == 300);
+    }
+
+    @Test
+    void newLeaderDoesNotCountAVoterThatIsStillCatchingUp() {
+        TestCluster.Broker successor = cluster.brokers.get(lagging.id % 3);
+        cluster.kill(leader);
+        cluster.boot(lagging);
+        cluster.runUntil("the voter has begun to catch up", 10_000, () -> storedAfterElection(successor) > 20);
+        cluster.lost = frame -> frame.to() == lagging.id;
+        cluster.run(100);
+
+        assertTrue(storedAfterElection(successor) < 200);
+        assertEquals(
+                1,
+                Objects.requireNonNull(successor.running().replicaStats().get(GROUP))
+                        .inSyncVoters());
+    }
+
+    private long storedAfterElection(TestCluster.Broker successor) {
+        return successor.listener(GROUP).group.peers().stream()
+                .filter(peer -> peer.replica().equals(lagging.replica))
+                .mapToLong(PeerStatus::matchIndex)
+                .sum();
     }
 
     @Test
@@ -91,6 +139,14 @@ class CatchUpThrottleTest {
         assertTrue(copied() > 50 && copied() <= 103, copied() + " records were copied");
 
         budget.bytes += 1 << 20;
+        cluster.runUntil("the learner catches up", 5_000, () -> copied() == 300);
+    }
+
+    @Test
+    void replacementOfALostDiskNeverYields() {
+        budget.isMove = false;
+        leader.store.log(GROUP).shouldCatchUpYield = true;
+        restartAsLearner();
         cluster.runUntil("the learner catches up", 5_000, () -> copied() == 300);
     }
 

@@ -11,8 +11,10 @@ import dev.balsa.raft.core.Role;
 import dev.balsa.raft.log.DiskState;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.message.RaftMessage;
+import java.util.Collections;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests replicas with full or corrupt disks. */
@@ -111,8 +113,9 @@ class DiskStateTest {
                 "follower catches up", 1_000, () -> full.listener(GROUP).texts().size() == 2);
     }
 
-    @Test
-    void controlEntryCommitsBehindDataThatTheFullFollowersHaveDropped() {
+    @ParameterizedTest
+    @CsvSource({"2, 700000", "1, 8388608", "1, 9000000"})
+    void controlEntryCommitsBehindDataThatTheFullFollowersHaveDropped(int entries, int entryBytes) {
         setDiskState(follower(0), RESERVE);
         cluster.run(200);
         commit(1, "committed");
@@ -120,12 +123,16 @@ class DiskStateTest {
         setDiskState(follower(1), RESERVE);
         cluster.lost = frame -> frame.from() == follower(1).id;
         cluster.run(200);
-        cluster.propose(leader, GROUP, 2, "a".repeat(700_000), "b".repeat(700_000));
+        cluster.propose(
+                leader,
+                GROUP,
+                2,
+                Collections.nCopies(entries, "a".repeat(entryBytes)).toArray(String[]::new));
         cluster.run(100);
         cluster.lost = frame -> false;
         cluster.run(2_000);
         RaftGroup group = leader.listener(GROUP).group;
-        assertEquals(2, group.status().lastIndex() - group.status().commitIndex(), "data alone takes no reserve");
+        assertEquals(entries, group.status().lastIndex() - group.status().commitIndex(), "data alone takes no reserve");
 
         cluster.propose(leader, GROUP, 3, TestEntries.ROLL);
         cluster.runUntil(
@@ -230,5 +237,16 @@ class DiskStateTest {
             return now != null && now != corrupt;
         });
         assertFalse(corrupt.listener(GROUP).group.status().role() == Role.LEADER);
+    }
+
+    @Test
+    void leaderStaysWhileLargeEntriesExplainItsSlowWrites() {
+        leader.store.log(GROUP).isBusy = true;
+        leader.isDiskStalled = true;
+        cluster.propose(leader, GROUP, 1, "behind a large entry");
+        cluster.run(8_000);
+        assertEquals(leader, cluster.leader(GROUP));
+        leader.store.log(GROUP).isBusy = false;
+        cluster.runUntil("the leader steps down", 3_500, () -> cluster.leader(GROUP) != leader);
     }
 }

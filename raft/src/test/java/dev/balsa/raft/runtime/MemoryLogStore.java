@@ -31,6 +31,10 @@ final class MemoryLogStore implements LogStore, LogJournal {
         private int failingReads;
         private int reads;
         private int termLookups;
+        volatile boolean isBusy;
+        boolean acceptsCopies;
+        boolean shouldCatchUpYield;
+        final List<Entry> copies = new ArrayList<>();
         private DiskState disk = DiskState.HEALTHY;
 
         Log(GroupDescriptor descriptor) {
@@ -100,6 +104,16 @@ final class MemoryLogStore implements LogStore, LogJournal {
         @Override
         public synchronized DiskState diskState() {
             return disk;
+        }
+
+        @Override
+        public boolean isDiskBusy() {
+            return isBusy;
+        }
+
+        @Override
+        public boolean shouldCatchUpYield() {
+            return shouldCatchUpYield;
         }
 
         synchronized void setDiskState(DiskState now) {
@@ -199,9 +213,15 @@ final class MemoryLogStore implements LogStore, LogJournal {
 
         @Override
         public synchronized long append(GroupLog log, Persist write) {
+            ((Log) log).copies.clear();
             tickets++;
             queue.add(new Queued(tickets, (Log) log, write));
             return tickets;
+        }
+
+        @Override
+        public boolean tryCopy(GroupLog log, List<Entry> entries, long lagBytes, boolean mayYield) {
+            return ((Log) log).acceptsCopies && ((Log) log).copies.addAll(entries);
         }
 
         synchronized void sync() {
@@ -271,6 +291,18 @@ final class MemoryLogStore implements LogStore, LogJournal {
         Log log = log(group);
         SnapshotMetadata snapshot = log.removeUpTo(index, new byte[] {7});
         writers.getLast().listener.onLogStartAdvanced(log, snapshot);
+    }
+
+    synchronized void finishCopies(RaftGroupId group) {
+        sync();
+        Log log = log(group);
+        log.apply(new Persist(0, 0, null, log.copies, List.of()));
+        log.copies.clear();
+        writers.getLast().listener.onCopied(log, log.lastIndex());
+    }
+
+    synchronized void failCopies(RaftGroupId group) {
+        writers.getLast().listener.onCopyFailed(log(group));
     }
 
     /** Enables or disables moving committed entries to segments. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.core.Role;
@@ -188,7 +189,7 @@ class OverloadTest {
         for (TestListener listener : leader.listeners.values()) {
             if (listener.group.status().role() == Role.LEADER && listener.group.tryReserveElection()) {
                 begun++;
-                listener.group.transfer(follower.replica, new TransferCallback() {
+                listener.group.transfer(follower.replica, CampaignReason.OPERATOR, new TransferCallback() {
                     @Override
                     public void onTransferred(int term) {}
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.ChangeRejectReason;
@@ -46,7 +47,7 @@ class PendingCallsTest {
 
     private void transfer(TestCluster.Broker broker, ReplicaId target) {
         group(broker)
-                .execute(() -> group(broker).transfer(target, new TransferCallback() {
+                .execute(() -> group(broker).transfer(target, CampaignReason.OPERATOR, new TransferCallback() {
                     @Override
                     public void onTransferred(int term) {
                         results.add("transferred");

@@ -16,7 +16,9 @@ import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.TestCluster.Broker;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -30,6 +32,7 @@ class QuiescenceTest {
 
     private TestCluster cluster = new TestCluster(0, 0, HostSettings.DEFAULT, RaftSettings.DEFAULT);
     private List<RaftGroupId> groups = List.of();
+    private Set<RaftGroupId> unpaced = Set.of();
 
     /** Broker 1 leads every group, so that the others keep a session alive whatever happens to one of them. */
     private Broker start(long seed, int groupCount) {
@@ -39,6 +42,7 @@ class QuiescenceTest {
     private Broker start(long seed, int groupCount, int loops) {
         cluster = new TestCluster(seed, 3, HostSettings.DEFAULT.withLoops(loops), RaftSettings.DEFAULT);
         cluster.quiesces = true;
+        cluster.unpaced = unpaced;
         cluster.isTraced = false;
         cluster.preferredLeader = 1;
         cluster.createGroups(groupCount);
@@ -163,6 +167,39 @@ class QuiescenceTest {
     }
 
     @Test
+    void listenersThatDoNotPollAreTickedOnlyWhenAsked() {
+        Broker leader = start(2, 300);
+        leader.listeners.values().forEach(listener -> listener.isPolled = false);
+        cluster.run(2_000);
+        leader.listeners.values().forEach(listener -> listener.ticks = 0);
+
+        cluster.run(5_000);
+        assertTrue(leader.listeners.values().stream().allMatch(listener -> listener.ticks == 0));
+
+        leader.running().wakeListeners();
+        cluster.run(100);
+        assertTrue(leader.listeners.values().stream().allMatch(listener -> listener.ticks == 1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void unpacedGroupFailsOverAsFastAsAnActiveOne(boolean isKilled) {
+        RaftGroupId internal = new RaftGroupId(1_500);
+        unpaced = Set.of(internal);
+        Broker leader = start(8, 2_000);
+        groups.forEach(leader.running()::prioritize);
+        cluster.run(100);
+
+        if (isKilled) {
+            cluster.kill(leader);
+        } else {
+            leader.isPaused = true;
+        }
+
+        awaitSuccessor(leader, internal, isKilled ? 160 : 1_350);
+    }
+
+    @Test
     void firstWriteNeedsOneRoundTripAndNoElection() {
         Broker leader = start(3, 5);
         cluster.run(10_000);
@@ -214,6 +251,10 @@ class QuiescenceTest {
         cluster.run(1_300);
 
         assertEquals(2, inSync(leader));
+        assertEquals(
+                List.of(3),
+                Objects.requireNonNull(leader.running().replicaStats().get(GROUP))
+                        .outOfSyncBrokers());
         assertTrue(peer(leader, broker(3)).ticksSinceContact() >= 25);
         assertTrue(isQuiescent(leader) && serves(leader, GROUP));
     }
@@ -259,6 +300,42 @@ class QuiescenceTest {
         awaitQuiescence();
         long split = elections() - before - groups.size();
         assertTrue(split < groups.size() / 10, () -> split + " elections were lost");
+    }
+
+    @Test
+    void clientThatHasWaitedLongStillGoesFirst() {
+        Broker leader = start(8, 2_000);
+        RaftGroupId watched = new RaftGroupId(1_000);
+        waitLong(leader, watched);
+        // The followers forget the client unless the leader announces it again.
+        cluster.propose(leader, watched, 1, "a");
+        cluster.run(100);
+        awaitQuiescence();
+
+        cluster.kill(leader);
+
+        awaitSuccessor(leader, watched, 160);
+    }
+
+    @Test
+    void cutOffFollowerWithAWaitingClientIsTickedFirst() {
+        start(8, 2_000);
+        TestListener follower = waitLong(broker(3), new RaftGroupId(1_000));
+        follower.ticks = 0;
+
+        cluster.lost = frame -> frame.to() == 3 || frame.from() == 3;
+
+        cluster.runUntil("the follower can release its client", 1_500, () -> follower.ticks > 0);
+        assertTrue(follower.group.leaderCommitIndex(cluster.nowNanos).isEmpty());
+    }
+
+    private TestListener waitLong(Broker broker, RaftGroupId group) {
+        TestListener listener = broker.listener(group);
+        listener.isPolled = false;
+        listener.hasWaitingClients = true;
+        broker.running().prioritize(group);
+        cluster.run(11_000);
+        return listener;
     }
 
     @Test

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -90,6 +91,8 @@ final class TestCluster {
     /** Applies to brokers that boot later. */
     boolean quiesces;
 
+    Set<RaftGroupId> unpaced = Set.of();
+
     /** The broker that campaigns early after a boot, or 0. */
     int preferredLeader;
 
@@ -146,6 +149,7 @@ final class TestCluster {
             long appliedIndex = snapshots == null ? 0 : snapshots.appliedIndex();
             host.start(log, raft, new TestEntries(), appliedIndex, group -> {
                 TestListener listener = new TestListener(group, appliedIndex, snapshots);
+                listener.isPaced = !unpaced.contains(group.id());
                 broker.listeners.put(group.id(), listener);
                 return listener;
             });

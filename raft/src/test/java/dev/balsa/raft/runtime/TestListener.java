@@ -33,6 +33,9 @@ final class TestListener implements GroupListener {
     int ticks;
     boolean rejectsSnapshots;
     boolean isIdle;
+    boolean isPolled = true;
+    boolean hasWaitingClients;
+    boolean isPaced = true;
     Runnable onCommitted = () -> {};
 
     TestListener(RaftGroup group, long appliedIndex) {
@@ -110,7 +113,17 @@ final class TestListener implements GroupListener {
 
     @Override
     public NextTick nextTick(long nowNanos) {
-        return new NextTick(Long.MAX_VALUE, isIdle);
+        return new NextTick(Long.MAX_VALUE, isIdle, isPolled);
+    }
+
+    @Override
+    public boolean hasWaitingClients() {
+        return hasWaitingClients;
+    }
+
+    @Override
+    public boolean isPaced() {
+        return isPaced;
     }
 
     @Override

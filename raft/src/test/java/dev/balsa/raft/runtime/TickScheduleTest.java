@@ -58,4 +58,14 @@ class TickScheduleTest {
         assertFalse(ticks.isInHistory(900), "overwritten since");
         assertFalse(ticks.isInHistory(-1));
     }
+
+    @Test
+    void deferredTicksAreNotDropped() {
+        TickSchedule ticks = new TickSchedule(TICK, 3, 0);
+        assertEquals(2 * TICK, ticks.deferUntil(2));
+        assertEquals(5 * TICK, ticks.deferUntil(Long.MAX_VALUE));
+
+        assertEquals(5, ticks.due(5 * TICK));
+        assertEquals(3, ticks.due(100 * TICK));
+    }
 }

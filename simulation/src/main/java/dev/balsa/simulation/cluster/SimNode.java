@@ -193,7 +193,7 @@ public final class SimNode implements SimDisk.Owner {
                 id,
                 settings.livenessTimeouts(),
                 () -> step(Objects.requireNonNull(core), new Input.Permit()));
-        member.start(context.quiesces());
+        member.start(context.quiesces(), /* paced= */ true);
         try {
             return new RaftCore(
                     settings.withFirstElectionTicks(firstElectionTicks),

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.Effects;
 import dev.balsa.raft.core.Input;
@@ -364,7 +365,8 @@ class InvariantsCanFailTest {
                 of.tick(),
                 of.quorumTick(),
                 of.committedInTerm(),
-                by);
+                by,
+                CampaignReason.UNKNOWN);
     }
 
     private static RaftStatus copy(
@@ -383,7 +385,8 @@ class InvariantsCanFailTest {
                 of.tick(),
                 of.quorumTick(),
                 of.committedInTerm(),
-                of.configuration());
+                of.configuration(),
+                CampaignReason.UNKNOWN);
     }
 
     private static void assertViolates(String id, Runnable action) {

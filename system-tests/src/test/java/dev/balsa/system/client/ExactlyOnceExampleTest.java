@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.chaos.junit.BalsaCluster;
-import dev.balsa.chaos.junit.TestCluster;
+import dev.balsa.chaos.cluster.ClusterHealth;
+import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.NewTopic;
@@ -42,8 +42,10 @@ import org.junit.jupiter.api.io.TempDir;
  * example.seed} set the size and the kill points.
  */
 @Tag("long")
-@BalsaCluster
 class ExactlyOnceExampleTest {
+    private static final Path HOME =
+            Path.of("target/clusters/exactly-once-example").toAbsolutePath();
+    private static final int BROKERS = 3;
     private static final String EXAMPLE = "ConsumeTransformProduce";
     private static final String INPUT = "input";
     private static final String OUTPUT = "output";
@@ -70,7 +72,14 @@ class ExactlyOnceExampleTest {
     }
 
     @Test
-    void eachOutputAppearsOnceAndInOrder(TestCluster cluster) throws Exception {
+    void eachOutputAppearsOnceAndInOrder() throws Exception {
+        try (ProcessCluster cluster = ProcessCluster.in(HOME, BROKERS, List.of(ProcessCluster.NO_LEADER_BALANCING))) {
+            cluster.up();
+            processAndVerify(cluster);
+        }
+    }
+
+    private void processAndVerify(ProcessCluster cluster) throws Exception {
         long seed = Long.getLong("example.seed", System.nanoTime());
         System.out.println("example.seed=" + seed);
         Random random = new Random(seed);
@@ -109,24 +118,32 @@ class ExactlyOnceExampleTest {
         }
     }
 
-    private void kill(int round, TestCluster cluster, BalsaAdmin admin, Random random) throws IOException {
+    private void kill(int round, ProcessCluster cluster, BalsaAdmin admin, Random random) throws IOException {
         switch (round % 4) {
             case 0 -> restartProcessor(cluster);
-            case 1 -> cluster.restart(admin.transactions().describe(INSTANCE).coordinator());
+            case 1 -> restart(cluster, admin.transactions().describe(INSTANCE).coordinator());
             case 2 -> {
-                cluster.restart(cluster.leader(OUTPUT, random.nextInt(PARTITIONS)));
+                restart(
+                        cluster,
+                        admin.describeTopic(OUTPUT)
+                                .partitions()
+                                .get(random.nextInt(PARTITIONS))
+                                .leader());
                 restartProcessor(cluster);
             }
             default -> {
-                for (int broker : cluster.brokers()) {
-                    cluster.kill(broker);
-                }
-                for (int broker : cluster.brokers()) {
+                cluster.killAll();
+                for (int broker = 1; broker <= BROKERS; broker++) {
                     cluster.start(broker);
                 }
             }
         }
-        cluster.awaitHealthy(TIMEOUT);
+        ClusterHealth.await(admin, TIMEOUT, ClusterHealth.isComplete(BROKERS));
+    }
+
+    private static void restart(ProcessCluster cluster, int broker) throws IOException {
+        cluster.kill(broker);
+        cluster.start(broker);
     }
 
     /** Once the offsets of all input are committed, a correct processor writes nothing more. */
@@ -180,7 +197,7 @@ class ExactlyOnceExampleTest {
                                 source.toString()));
     }
 
-    private void restartProcessor(TestCluster cluster) throws IOException {
+    private void restartProcessor(ProcessCluster cluster) throws IOException {
         killProcessor();
         processor = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -1,7 +1,7 @@
 package dev.balsa.system.harness;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.balsa.chaos.Requirement;
 import dev.balsa.chaos.check.Anomaly;
@@ -21,6 +21,7 @@ import dev.balsa.chaos.workload.LoadKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -62,21 +63,31 @@ class ChaosRunTest {
         assertEquals(List.of(), checkResult.voidReasons(), () -> "the run proves nothing: " + replay);
     }
 
-    /** Negative control: shows that the power cuts of the other tests really drop unsynced data. */
+    /**
+     * Negative control: shows that the power cuts of the other tests really drop unsynced data. The kernel may write
+     * that data back at any time, so one run without a loss does not refute this.
+     */
     @Test
     void detectsDataLossWhenFsyncIsSkipped() throws Exception {
         Plan plan = PlanText.parse(List.of(
                 "balsa-plan 1",
                 "seed 1",
-                "duration 8000ms",
-                "1 at 500ms for 7000ms lying-sync all",
-                "2 at 5000ms for 500ms power-cut all"));
-        CheckResult checkResult = run("lying", plan, "", new HistoryHeader.MinimumActivity(100, 2));
-        // Readers saw every record before it was lost.
-        assertTrue(
-                checkResult.found().stream().anyMatch(found -> found.anomaly() == Anomaly.UNREAD)
-                        || hasQuarantinedLostWrites(HOME.resolve("lying")),
-                () -> checkResult.outcome() + " " + checkResult.voidReasons() + " " + checkResult.found());
+                "duration 12000ms",
+                "1 at 500ms for 11000ms lying-sync all",
+                "2 at 6000ms for 500ms power-cut all"));
+        List<String> outcomes = new ArrayList<>();
+        while (outcomes.size() < 3) {
+            String name = "lying-" + outcomes.size();
+            CheckResult checkResult = run(name, plan, "", new HistoryHeader.MinimumActivity(100, 2));
+            List<Anomaly> anomalies =
+                    checkResult.found().stream().map(found -> found.anomaly()).toList();
+            // Readers saw every record before it was lost.
+            if (anomalies.contains(Anomaly.UNREAD) || hasQuarantinedLostWrites(HOME.resolve(name))) {
+                return;
+            }
+            outcomes.add(anomalies + " " + checkResult.voidReasons());
+        }
+        fail("no run lost a record: " + outcomes);
     }
 
     /**

@@ -10,6 +10,7 @@ import dev.balsa.chaos.check.Verdict;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.lab.LabSettings;
+import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.report.Banner;
 import dev.balsa.chaos.run.ChaosRun;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Operator faults against real broker processes, without privileges. */
+/** Kills and operator faults against real broker processes, without privileges. */
 @Tag("long")
 @Timeout(600)
 class PlainProcessRunTest {
@@ -51,6 +52,24 @@ class PlainProcessRunTest {
         run("secure", lab("secure").secure(), "delete-state broker(2)", "wipe-with-wrong-voters broker(1)");
     }
 
+    @Test
+    void racingAppendsNeverShareAnOffsetUnderKills() throws Exception {
+        Plan plan = PlanText.parse(List.of(
+                "balsa-plan 1",
+                "duration 8000ms",
+                "1 at 1000ms for 500ms kill leader(chaos-0)",
+                "2 at 6000ms for 500ms kill leader(chaos-0)"));
+        run(
+                "appends",
+                lab("appends"),
+                plan,
+                LoadKind.APPENDS,
+                Anomaly.MISPLACED_APPEND,
+                Anomaly.INCONSISTENT_OFFSETS,
+                Anomaly.REFUSED_WRITE_SEEN,
+                Anomaly.STALE_END_OFFSET);
+    }
+
     private static LabSettings lab(String name) {
         return LabSettings.of(HOME.resolve(name), 3, LabSettings.PLAIN_PROCESSES)
                 .shortLived();
@@ -65,16 +84,21 @@ class PlainProcessRunTest {
         for (int i = 0; i < faults.length; i++) {
             lines.add((i + 1) + " at " + 1_000 * i + "ms for 2000ms " + faults[i]);
         }
+        run(name, lab, PlanText.parse(lines), LoadKind.RAW, Anomaly.FALSE_HEALTH);
+    }
+
+    private static void run(String name, LabSettings lab, Plan plan, LoadKind load, Anomaly... checked)
+            throws Exception {
         RunOptions options = new RunOptions(
                 name,
                 lab,
-                PlanText.parse(lines),
-                Set.of(LoadKind.RAW),
+                plan,
+                Set.of(load),
                 "",
                 2,
                 10,
                 2_000,
-                new HistoryHeader.MinimumActivity(100, faults.length));
+                new HistoryHeader.MinimumActivity(100, plan.faults().size()));
         Path history = HOME.resolve(name + ".jsonl");
         new ChaosRun(options, System.out::println).run(history);
 
@@ -82,7 +106,11 @@ class PlainProcessRunTest {
         System.out.println(Banner.of(result));
         assertEquals(List.of(), result.found());
         assertEquals(List.of(), result.voidReasons());
-        assertTrue(result.verdicts().stream()
-                .anyMatch(verdict -> verdict instanceof Verdict.Absent && verdict.anomaly() == Anomaly.FALSE_HEALTH));
+        for (Anomaly anomaly : checked) {
+            assertTrue(
+                    result.verdicts().stream()
+                            .anyMatch(verdict -> verdict instanceof Verdict.Absent && verdict.anomaly() == anomaly),
+                    () -> anomaly.text() + " was not checked");
+        }
     }
 }

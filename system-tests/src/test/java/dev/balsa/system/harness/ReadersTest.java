@@ -3,8 +3,7 @@ package dev.balsa.system.harness;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.balsa.chaos.junit.BalsaCluster;
-import dev.balsa.chaos.junit.TestCluster;
+import dev.balsa.chaos.cluster.ProcessCluster;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.NewTopic;
@@ -16,6 +15,7 @@ import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.serialization.ByteArrayDeserializer;
 import dev.balsa.client.serialization.ByteArraySerializer;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,18 +27,25 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
 /** Brokers and consumers reuse buffers, so this checks that no consumer receives data from another's fetch. */
-@BalsaCluster(brokers = 1)
 class ReadersTest {
+    private static final Path HOME = Path.of("target/clusters/readers").toAbsolutePath();
     private static final int PARTITIONS = 4;
     private static final int RECORDS = 10_000;
     private static final int READERS = 4;
 
     @Test
-    void everyReaderGetsWhatWasWritten(TestCluster cluster) throws Exception {
-        try (BalsaAdmin admin = new BalsaAdmin(Map.of("bootstrap.servers", cluster.bootstrap()))) {
-            admin.createTopic(new NewTopic("read", PARTITIONS, 1));
+    void everyReaderGetsWhatWasWritten() throws Exception {
+        try (ProcessCluster cluster = ProcessCluster.in(HOME, 1, List.of())) {
+            cluster.up();
+            try (BalsaAdmin admin = new BalsaAdmin(cluster.clientOptions())) {
+                admin.createTopic(new NewTopic("read", PARTITIONS, 1));
+            }
+            write(cluster);
+            readConcurrently(cluster);
         }
-        write(cluster);
+    }
+
+    private static void readConcurrently(ProcessCluster cluster) throws Exception {
         try (ExecutorService readers = Executors.newFixedThreadPool(READERS)) {
             List<Future<?>> all = new ArrayList<>();
             for (int i = 0; i < READERS; i++) {
@@ -50,7 +57,7 @@ class ReadersTest {
         }
     }
 
-    private static void write(TestCluster cluster) {
+    private static void write(ProcessCluster cluster) {
         try (BalsaProducer<byte[], byte[]> producer = new BalsaProducer<>(
                 Map.of("bootstrap.servers", cluster.bootstrap()),
                 new ByteArraySerializer(),
@@ -64,7 +71,7 @@ class ReadersTest {
         }
     }
 
-    private static void read(TestCluster cluster) {
+    private static void read(ProcessCluster cluster) {
         List<TopicPartition> partitions = new ArrayList<>();
         for (int partition = 0; partition < PARTITIONS; partition++) {
             partitions.add(new TopicPartition("read", partition));

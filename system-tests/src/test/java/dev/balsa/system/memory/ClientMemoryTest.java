@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs a broker with 1 GiB of heap and 256 MiB of direct memory against clients that demand many times as much. A
+ * Runs a broker with the default heap and direct memory against clients that demand many times as much. A
  * well-behaved client must make progress, and the broker's memory must stay bounded and be released when the clients
  * disconnect.
  *

@@ -4,8 +4,10 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.config.PortBlock;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
+import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
@@ -14,6 +16,7 @@ import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.SearchServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
@@ -39,7 +42,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Fuzzes every RPC of the client listener against a broker process with a 256 MiB heap. The broker must not exit, hang
+ * Fuzzes every RPC, over gRPC and HTTP, against a broker process with a 256 MiB heap. The broker must not exit, hang
  * or report an internal error, and must serve a well-behaved client throughout.
  *
  * <p>{@code -Dbalsa.fuzz.requests=1000000} scales the run, and {@code -Dbalsa.fuzz.seed=N} selects other requests.
@@ -62,7 +65,9 @@ class RequestFuzzTest {
             OffsetServiceGrpc.getServiceDescriptor(),
             PartitionServiceGrpc.getServiceDescriptor(),
             ProduceServiceGrpc.getServiceDescriptor(),
+            SearchServiceGrpc.getServiceDescriptor(),
             SecurityServiceGrpc.getServiceDescriptor(),
+            ConfigServiceGrpc.getServiceDescriptor(),
             ServerReflectionGrpc.getServiceDescriptor(),
             TopicServiceGrpc.getServiceDescriptor(),
             TransactionServiceGrpc.getServiceDescriptor());
@@ -80,18 +85,24 @@ class RequestFuzzTest {
         // The data path has the most code behind it.
         methods.addAll(ProduceServiceGrpc.getServiceDescriptor().getMethods());
         methods.addAll(FetchServiceGrpc.getServiceDescriptor().getMethods());
-        try (WatchedBroker broker = WatchedBroker.start(home, List.of("-Xmx256m"), List.of())) {
+        try (PortBlock http = PortBlock.reserve();
+                WatchedBroker broker = WatchedBroker.start(
+                        home, List.of("-Xmx256m"), List.of("http.listener=127.0.0.1:" + http.first()))) {
             broker.createTopic("steady", 1);
             assertEquals(
                     servicesOf(broker),
                     SERVICES.stream().map(ServiceDescriptor::getName).collect(Collectors.toSet()));
             try (SteadyClient steady = new SteadyClient(broker.bootstrap(), "steady");
-                    Fuzzer fuzzer = new Fuzzer(broker.bootstrap(), methods, seed)) {
+                    Fuzzer fuzzer = new Fuzzer(broker.bootstrap(), methods, seed);
+                    HttpFuzzer httpFuzzer = new HttpFuzzer("127.0.0.1:" + http.first(), methods, seed)) {
                 await().atMost(Duration.ofMinutes(1)).until(() -> steady.written() > 0);
                 run(fuzzer);
+                List<String> httpViolations = run(httpFuzzer);
                 assertEquals(List.of(), problems(broker), "seed " + seed);
                 assertTrue(broker.isAlive(), "the broker has exited; seed " + seed);
                 assertEquals(List.of(), fuzzer.violations(), "seed " + seed);
+                assertEquals(List.of(), httpViolations, "seed " + seed);
+                assertTrue(httpFuzzer.served().size() >= 20, "over HTTP, only " + httpFuzzer.served() + " succeed");
                 steady.finish();
                 System.out.printf(
                         "%d of %d methods served; live heap %d MiB; steady: %d written, p50 %d ms, p99 %d ms, worst %d ms%n",
@@ -125,6 +136,19 @@ class RequestFuzzTest {
         }
         fuzzer.finish();
         System.out.println("slowest calls in ms: " + fuzzer.slowestMs());
+    }
+
+    private static List<String> run(HttpFuzzer fuzzer) throws Exception {
+        long startNanos = System.nanoTime();
+        fuzzer.flood();
+        for (long i = 0; i < REQUESTS / 8; i++) {
+            fuzzer.call();
+        }
+        List<String> violations = fuzzer.finish();
+        System.out.printf(
+                "HTTP: %d methods served in %d s%n",
+                fuzzer.served().size(), TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos));
+        return violations;
     }
 
     /** Returns the log from its first error on, abridged. */

@@ -111,6 +111,10 @@ final class RequestGenerator {
                     && !List.of("target", "subscription").contains(field.getName());
             return isHostile() || (isOptional && random.nextBoolean()) ? ByteString.EMPTY : field(field);
         }
+        if (field.getName().equals("assignments") && random.nextInt(4) > 0) {
+            // Few random assignments are valid, and the other requests need topics.
+            return ByteString.EMPTY;
+        }
         ByteString bytes = ByteString.EMPTY;
         for (int count = isHostile() ? random.nextInt(12) : pick(List.of(0, 1, 1, 1, 2)); count > 0; count--) {
             bytes = bytes.concat(field(field));
@@ -202,6 +206,10 @@ final class RequestGenerator {
         if (isHostile()) {
             return pick(ODD_TEXT);
         }
+        if (field.getFullName().equals("balsa.v1.ClientQuotaEntry.ValuesEntry.key")) {
+            // A default byte rate would throttle the well-behaved client.
+            return pick(List.of("request_percentage", "connection_creation_rate"));
+        }
         boolean isOption = field.getContainingType().getOptions().getMapEntry();
         return switch (field.getName()) {
             case "topic", "topics", "name" -> "fuzz-" + random.nextInt(6);
@@ -214,6 +222,7 @@ final class RequestGenerator {
             case "instance_id" -> random.nextInt(4) == 0 ? "instance-" + random.nextInt(2) : "";
             case "topic_id" -> random.nextInt(8) == 0 ? new UUID(random.nextLong(), 1).toString() : "";
             case "topic_pattern" -> pick(List.of("", "", "fuzz-.*", "fuzz-[0-2]"));
+            case "mechanism" -> "SCRAM-SHA-256";
             case "assignor" -> pick(List.of("", "range", "roundrobin", "sticky"));
             case "key", "delete_configs" -> pick(OPTIONS);
             case "value" -> isOption ? pick(OPTION_VALUES) : "value";

@@ -130,7 +130,7 @@ public final class Access {
         return context;
     }
 
-    SecurityImage security() {
+    public SecurityImage security() {
         return security;
     }
 

@@ -8,18 +8,21 @@ import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.routing.TopicVisibility;
+import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BatchLimit;
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.metadata.TopicDefaultsCache;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.broker.metadata.TopicOption;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
@@ -30,12 +33,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Topic and partition administration. Requests are served by the active controller unless noted, and reads are
  * linearizable.
  */
 public final class AdminApi {
+    private static final Logger LOG = LoggerFactory.getLogger(AdminApi.class);
     private static final int MAX_PAGE_SIZE = 1_000;
 
     private final ControllerRouter controller;
@@ -43,22 +50,22 @@ public final class AdminApi {
     private final PartitionRouter partitions;
     private final TopicVisibility visibility;
     private final MetadataPropagation propagation;
-    private final TopicDefaults defaults;
-    private final int maxBatchBytes;
+    private final TopicDefaultsCache defaults;
+    private final BiFunction<MetadataImage, PartitionImage, BatchLimit> replicaLimits;
     private final AccessControl accessControl;
 
-    /** @param maxBatchBytes the largest batch that this broker's journal holds */
+    /** @param replicaLimits returns the largest batch that the brokers of a partition take */
     public AdminApi(
             ControllerRouter controller,
             MetadataSource metadata,
             PartitionRouter partitions,
             TopicVisibility visibility,
             MetadataPropagation propagation,
-            TopicDefaults defaults,
-            int maxBatchBytes,
+            TopicDefaultsCache defaults,
+            BiFunction<MetadataImage, PartitionImage, BatchLimit> replicaLimits,
             AccessControl accessControl) {
         this.accessControl = accessControl;
-        this.maxBatchBytes = maxBatchBytes;
+        this.replicaLimits = replicaLimits;
         this.controller = controller;
         this.metadata = metadata;
         this.partitions = partitions;
@@ -67,14 +74,27 @@ public final class AdminApi {
         this.defaults = defaults;
     }
 
+    /**
+     * Rejects a request field that a controller of the baseline does not know. If the request were forwarded to one, it
+     * would ignore the field and make another change than the client has asked for.
+     */
+    public void checkUpgraded(String field, boolean isSet) throws FailureException {
+        int level = metadata.image().featureLevel();
+        // A new cluster has no level until its first registration.
+        if (isSet && level != FeatureLevel.UNSET && level < FeatureLevel.KAFKA_ADMINISTRATION) {
+            String message = field + " needs feature level " + FeatureLevel.KAFKA_ADMINISTRATION
+                    + "; upgrade every broker and run `balsa cluster features --upgrade`";
+            throw Failure.of(ErrorReason.UNSUPPORTED_VERSION, message).toException();
+        }
+    }
+
     /** @param awaitLeaders wait up to 10 s for all partitions to elect leaders; succeeds even if they do not */
     public CompletableFuture<CommandResult.TopicChanged> createTopic(
             RequestContext context, ControllerCommand.CreateTopic command, boolean awaitLeaders) {
         return accessControl.serve(context, access -> {
             access.requireAndAudit(
                     "CreateTopic " + command.name(), AclOperation.CREATE, access.creationResource(command.name()));
-            return checkJournal(command.configs())
-                    .thenCompose(_ -> changeTopic(context, command, awaitLeaders && !command.validateOnly()))
+            return changeTopic(context, command, awaitLeaders && !command.validateOnly())
                     .thenApply(created -> withCollisions(access, created));
         });
     }
@@ -108,7 +128,8 @@ public final class AdminApi {
                 "AddPartitions",
                 AclOperation.ALTER,
                 Resource.topic(command.name()),
-                () -> changeTopic(context, command, awaitLeaders).thenApply(CommandResult.TopicChanged::topic));
+                () -> changeTopic(context, command, awaitLeaders && !command.validateOnly())
+                        .thenApply(CommandResult.TopicChanged::topic));
     }
 
     /** Sets or resets configuration overrides, and returns the resulting topic. */
@@ -118,9 +139,7 @@ public final class AdminApi {
                 "AlterTopic",
                 AclOperation.ALTER_CONFIGS,
                 Resource.topic(command.name()),
-                () -> checkJournal(command.set())
-                        .thenCompose(_ -> changeTopic(context, command, false))
-                        .thenApply(CommandResult.TopicChanged::topic));
+                () -> changeTopic(context, command, false).thenApply(CommandResult.TopicChanged::topic));
     }
 
     /**
@@ -159,25 +178,9 @@ public final class AdminApi {
         });
     }
 
-    /** Like a stale {@link #describeTopic}, for a front end that reveals only the topic's options. */
-    public TopicImage describeConfigs(RequestContext context, String name) throws FailureException {
-        accessControl.of(context).require(AclOperation.DESCRIBE_CONFIGS, Resource.topic(name));
-        TopicImage topic = metadata.image().topic(name);
-        if (topic == null) {
-            throw Failures.unknownTopic(name).toException();
-        }
-        return topic;
-    }
-
-    /** Returns this broker's default values of all topic options. */
-    public Map<String, String> topicDefaults(RequestContext context) throws FailureException {
-        accessControl.of(context).require(AclOperation.DESCRIBE_CONFIGS, Resource.CLUSTER);
-        return defaults.defaultsFor(Map.of());
-    }
-
     /** Returns the default values of the options that the topic does not override. */
     public Map<String, String> defaultConfigs(TopicImage topic) {
-        return defaults.defaultsFor(topic.configs());
+        return defaults.of(metadata.image()).defaultsFor(topic.configs());
     }
 
     /** Lists the topics that the principal may describe, sorted by name. */
@@ -222,6 +225,29 @@ public final class AdminApi {
                         .thenApply(result -> ((CommandResult.ReassignmentAccepted) result).partition()));
     }
 
+    /** Sends a partition back to its origin, or fails with {@code NO_REASSIGNMENT_IN_PROGRESS} (KIP-455). */
+    public CompletableFuture<PartitionImage> cancelReassignment(RequestContext context, PartitionId partition) {
+        var command = new ControllerCommand.CancelReassignment(partition.topic(), partition.partition());
+        return accessControl.audited(
+                context,
+                "CancelReassignment",
+                AclOperation.ALTER,
+                Resource.CLUSTER,
+                () -> controller
+                        .submit(context, command, context.timeoutNanos())
+                        .thenApply(result -> ((CommandResult.ReassignmentAccepted) result).partition()));
+    }
+
+    /** Returns the partitions that are gaining or losing brokers, including those of internal topics. */
+    public CompletableFuture<List<PartitionAssignment>> listReassignments(RequestContext context) {
+        return accessControl
+                .ifAllowed(
+                        context, AclOperation.DESCRIBE, Resource.CLUSTER, () -> controller.read(context.timeoutNanos()))
+                .thenApply(image -> image.partitions().values().stream()
+                        .filter(assignment -> assignment.partition().changesBrokers())
+                        .toList());
+    }
+
     /**
      * Transfers leadership and returns the new leader epoch. Served by the partition's leader.
      *
@@ -260,29 +286,29 @@ public final class AdminApi {
                                 replica.deleteRecords(beforeOffset, onValue::accept, onFailure)));
     }
 
-    /** Fails if {@code max.message.bytes} allows batches that could not be stored. */
-    private CompletableFuture<?> checkJournal(Map<String, String> configs) {
-        long requestedBytes;
-        try {
-            requestedBytes = defaults.valueOf(TopicOption.MAX_MESSAGE_BYTES, configs);
-        } catch (IllegalArgumentException e) {
-            // The controller reports invalid values.
-            requestedBytes = 0;
+    /** Logs the warning too, since most responses have no place for one. */
+    private CommandResult.TopicChanged withSizeWarning(CommandResult.TopicChanged changed) {
+        TopicImage topic = changed.topic();
+        MetadataImage image = metadata.image();
+        long allowedBytes = defaults.of(image).valueOf(TopicOption.MAX_MESSAGE_BYTES, topic.configs());
+        BatchLimit limit = topic.partitions().stream()
+                .map(partition -> replicaLimits.apply(image, partition))
+                .reduce(BatchLimit.HIGHEST, BatchLimit::min);
+        if (allowedBytes <= limit.maxBytes()) {
+            return changed;
         }
-        return requestedBytes <= maxBatchBytes
-                ? CompletableFuture.completedFuture(configs)
-                : Futures.failed(Failure.of(
-                        ErrorReason.INVALID_CONFIG,
-                        "max.message.bytes: " + requestedBytes + " exceeds the " + maxBatchBytes
-                                + " bytes that the broker's journal holds; first raise journal.file.bytes on all brokers"
-                                + " to twice that value"));
+        List<String> warnings = new ArrayList<>(changed.warnings());
+        warnings.add("max.message.bytes is in effect " + limit.maxBytes() + ": " + limit.describe(allowedBytes));
+        LOG.warn("Topic {}: {}", topic.name(), warnings.getLast());
+        return new CommandResult.TopicChanged(topic, warnings);
     }
 
     private CompletableFuture<CommandResult.TopicChanged> changeTopic(
             RequestContext context, ControllerCommand command, boolean awaitLeaders) {
         CompletableFuture<CommandResult.TopicChanged> changed = controller
                 .submit(context, command, context.timeoutNanos())
-                .thenApply(CommandResult.TopicChanged.class::cast);
+                .thenApply(CommandResult.TopicChanged.class::cast)
+                .thenApply(this::withSizeWarning);
         return awaitLeaders
                 ? changed.thenCompose(result -> visibility
                         .awaitLeaders(result.topic(), context.timeoutNanos())

@@ -73,6 +73,16 @@ public final class FaultApi {
         return enabled().heal(ids).stream().map(Lease::id).toList();
     }
 
+    /**
+     * Checks that a fault may be injected into this broker, and records the action in the audit log.
+     *
+     * @throws FailureException {@code FAULT_INJECTION_OFF}, or a denial of {@code ALTER} on the cluster
+     */
+    public void authorize(RequestContext context, String action) throws FailureException {
+        accessControl.of(context).requireAndAudit(action, AclOperation.ALTER, Resource.CLUSTER);
+        var _ = enabled();
+    }
+
     private ActiveFaults enabled() throws FailureException {
         if (faults == null) {
             throw Failure.of(

@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.admin;
 
+import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.cluster.health.ClusterHealth;
 import dev.balsa.broker.cluster.health.PartitionHealth;
@@ -7,18 +8,19 @@ import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.proto.v1.BrokerLimit;
 import dev.balsa.proto.v1.ClusterProblem;
-import dev.balsa.proto.v1.DescribeReplicationResponse;
 import dev.balsa.proto.v1.GetClusterResponse;
-import dev.balsa.proto.v1.PartitionReplication;
-import java.util.List;
 
 /** Converts the results of health checks to {@code balsa.v1} responses. */
 final class HealthMessages {
     private HealthMessages() {}
 
-    static GetClusterResponse cluster(String clusterId, ClusterHealth health) {
+    static GetClusterResponse.Builder cluster(BrokerIdentity identity, ClusterHealth health) {
         GetClusterResponse.Builder response = GetClusterResponse.newBuilder()
-                .setClusterId(clusterId)
+                .setClusterId(identity.clusterId())
+                .setBrokerId(identity.brokerId())
+                .setControllerQuorum(ReplicationMessages.partition(health.image(), health.controller()))
+                .setRebalancing(health.image().membership().rebalancing())
+                .setMoveThrottleBytesPerSecond(health.image().membership().throttleBytesPerSecond())
                 .setControllerId(health.controller().leaderId())
                 .setControllerEpoch(health.controller().term())
                 .setMetadataVersion(health.image().version())
@@ -49,6 +51,8 @@ final class HealthMessages {
                     .setState(
                             health.image().membership().state(registration.id()).name())
                     .setControllerVoter(broker.controllerVoter())
+                    .setControllerOnly(registration.controllerOnly())
+                    .setSizeBytes(broker.sizeBytes())
                     .setLastContactMs(broker.lastContactMs())
                     .setLeaders(broker.leaders())
                     .setReplicas(broker.replicas())
@@ -60,7 +64,7 @@ final class HealthMessages {
         }
         health.problems().forEach(problem -> response.addProblems(problem(problem)));
         health.warnings().forEach(warning -> response.addWarnings(problem(warning)));
-        return response.build();
+        return response;
     }
 
     private static BrokerLimit limit(LimitUsage usage) {
@@ -81,26 +85,5 @@ final class HealthMessages {
                 .setBrokerId(problem.brokerId())
                 .setMessage(problem.message())
                 .build();
-    }
-
-    static DescribeReplicationResponse replication(List<PartitionHealth> partitions) {
-        DescribeReplicationResponse.Builder response = DescribeReplicationResponse.newBuilder();
-        for (PartitionHealth partition : partitions) {
-            PartitionReplication.Builder wire = response.addPartitionsBuilder()
-                    .setPartition(partition.id().partition())
-                    .setLeaderId(partition.leaderId())
-                    .setLeaderEpoch(partition.term())
-                    .setLogStartOffset(partition.logStartOffset())
-                    .setHighWatermark(partition.highWatermark());
-            for (PartitionHealth.Replica replica : partition.replicas()) {
-                wire.addReplicasBuilder()
-                        .setBrokerId(replica.id().brokerId())
-                        .setState(replica.state().name())
-                        .setMatchIndex(replica.matchIndex())
-                        .setLagEntries(replica.lagEntries())
-                        .setLastContactMs(replica.lastContactMs());
-            }
-        }
-        return response.build();
     }
 }

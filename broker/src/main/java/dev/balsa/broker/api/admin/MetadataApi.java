@@ -1,9 +1,13 @@
 package dev.balsa.broker.api.admin;
 
 import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.intercept.InjectedError;
+import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.Failure;
@@ -25,6 +29,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +37,11 @@ import org.jspecify.annotations.Nullable;
 public final class MetadataApi {
     private static final int MAX_AUTO_CREATED_TOPICS = 20_000;
 
-    public record Broker(BrokerRegistration registration, boolean alive) {}
+    /**
+     * @param alive as the controller last reported
+     * @param hasFailedOver see {@link KnownLeaders#hasFailedOver}
+     */
+    public record Broker(BrokerRegistration registration, boolean alive, boolean hasFailedOver) {}
     /**
      * @param controllerId the active controller, or -1 if unknown
      * @param version the applied index of the metadata log
@@ -50,13 +59,16 @@ public final class MetadataApi {
     private final IntPredicate isAlive;
     private final TopicAutoCreation autoCreation;
     private final AccessControl accessControl;
+    private final Interception interception;
 
     public MetadataApi(
             MetadataSource metadata,
             KnownLeaders leaders,
             IntPredicate isAlive,
             TopicAutoCreation autoCreation,
-            AccessControl accessControl) {
+            AccessControl accessControl,
+            Interception interception) {
+        this.interception = interception;
         this.accessControl = accessControl;
         this.autoCreation = autoCreation;
         this.metadata = metadata;
@@ -111,7 +123,7 @@ public final class MetadataApi {
                 .flatMap(name -> Stream.ofNullable(image.topic(name)))
                 .forEach(leaders::onRequested);
         List<Broker> brokers = image.brokers().values().stream()
-                .map(broker -> new Broker(broker, isAlive.test(broker.id())))
+                .map(broker -> new Broker(broker, isAlive.test(broker.id()), leaders.hasFailedOver(broker.id())))
                 .toList();
         return new View(
                 leaders.leader(RaftGroupId.METADATA).leaderId(),
@@ -119,6 +131,33 @@ public final class MetadataApi {
                 brokers,
                 topics.filter(topic -> access.mayDescribeTopic(topic.name())).toList(),
                 errors);
+    }
+
+    /** Puts an injected error into a metadata response, or throws it. */
+    public interface ErrorInjection<T> {
+        T apply(T response, InjectedError error) throws FailureException;
+    }
+
+    /**
+     * Runs a front end's handler of a client's metadata request, subject to request faults.
+     *
+     * @param topicNames as for {@link #describe}
+     */
+    public <T> CompletableFuture<T> serve(
+            RequestContext context,
+            Supplier<List<String>> topicNames,
+            Futures.Start<T> handler,
+            ErrorInjection<T> injection) {
+        if (!interception.isEnabled()) {
+            return Futures.attempt(handler);
+        }
+        Interception.Call call = interception.begin(context, Operation.METADATA, topicNames.get(), "", "", 0);
+        return call.onRequest(List.of())
+                .thenCompose(before -> Futures.attempt(handler)
+                        .thenCompose(response -> (before.failure() == null
+                                        ? call.onResponse(List.of())
+                                        : CompletableFuture.completedFuture(before))
+                                .thenCompose(error -> Futures.of(() -> injection.apply(response, error)))));
     }
 
     /** As {@link #describe}, without visiting any topic. */
@@ -148,5 +187,15 @@ public final class MetadataApi {
     /** Returns the last known leader of a partition; see {@link LeaderAddress#isKnown}. */
     public LeaderAddress leader(PartitionImage partition) {
         return leaders.leader(partition.group());
+    }
+
+    /** See {@link KnownLeaders#inSync}. */
+    public List<Integer> inSync(PartitionImage partition) {
+        return leaders.inSync(partition);
+    }
+
+    /** Whether this broker has a connection to another, which it notices sooner than {@link Broker#alive}. */
+    public boolean isConnected(int brokerId) {
+        return leaders.isReachable(brokerId);
     }
 }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.api.admin;
 
-import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
@@ -20,6 +19,10 @@ import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.broker.security.access.ScramUser;
 import dev.balsa.broker.security.access.SecurityEntry;
 import dev.balsa.broker.security.access.SecurityImage;
+import dev.balsa.proto.v1.AlterClientQuotaRequest;
+import dev.balsa.proto.v1.AlterClientQuotaResponse;
+import dev.balsa.proto.v1.AlterUserCredentialRequest;
+import dev.balsa.proto.v1.AlterUserCredentialResponse;
 import dev.balsa.proto.v1.CreateAclsRequest;
 import dev.balsa.proto.v1.CreateAclsResponse;
 import dev.balsa.proto.v1.DeleteAclsRequest;
@@ -29,9 +32,9 @@ import dev.balsa.proto.v1.DeleteUserResponse;
 import dev.balsa.proto.v1.GetPrincipalResponse;
 import dev.balsa.proto.v1.ListAclsRequest;
 import dev.balsa.proto.v1.ListAclsResponse;
+import dev.balsa.proto.v1.ListClientQuotasResponse;
 import dev.balsa.proto.v1.ListQuotasResponse;
 import dev.balsa.proto.v1.ListUsersResponse;
-import dev.balsa.proto.v1.QuotaEntry;
 import dev.balsa.proto.v1.SetQuotaRequest;
 import dev.balsa.proto.v1.SetQuotaResponse;
 import dev.balsa.proto.v1.SetUserRequest;
@@ -108,6 +111,45 @@ public final class SecurityApi {
                 .thenApply(_ -> DeleteUserResponse.getDefaultInstance());
     }
 
+    public CompletableFuture<AlterUserCredentialResponse> alterUserCredential(
+            RequestContext context, AlterUserCredentialRequest request) {
+        return accessControl
+                .ifAllowed(context, AclOperation.ALTER, Resource.CLUSTER, () -> {
+                    ScramMechanism mechanism = ScramMechanism.ofSaslName(request.getMechanism());
+                    return request.getRemove()
+                            ? removeCredential(context, request.getName(), mechanism)
+                            : setCredential(
+                                    context,
+                                    request.getName(),
+                                    ScramCredential.ofSaltedPassword(
+                                            mechanism,
+                                            request.getSalt().toByteArray(),
+                                            request.getIterations(),
+                                            request.getSaltedPassword().toByteArray()));
+                })
+                .thenApply(_ -> AlterUserCredentialResponse.getDefaultInstance());
+    }
+
+    /** Creates the user if necessary, and keeps its credentials of other mechanisms. */
+    public CompletableFuture<Void> setCredential(RequestContext context, String user, ScramCredential credential) {
+        return change(
+                        context,
+                        "SetCredential",
+                        AclOperation.ALTER,
+                        new SecurityRequest.AlterUser(user, List.of(credential), Set.of()))
+                .thenRun(() -> {});
+    }
+
+    /** Fails with {@code UNKNOWN_USER} if there is no such credential. */
+    public CompletableFuture<Void> removeCredential(RequestContext context, String user, ScramMechanism mechanism) {
+        return change(
+                        context,
+                        "RemoveCredential",
+                        AclOperation.ALTER,
+                        new SecurityRequest.AlterUser(user, List.of(), Set.of(mechanism)))
+                .thenRun(() -> {});
+    }
+
     /** Returns the users, sorted by name. */
     public CompletableFuture<ListUsersResponse> listUsers(RequestContext context) {
         return read(context, AclOperation.DESCRIBE).thenApply(security -> {
@@ -115,8 +157,9 @@ public final class SecurityApi {
             for (ScramUser user : security.users()) {
                 UserListing.Builder listing = response.addUsersBuilder().setName(user.name());
                 user.credentials()
-                        .forEach(credential ->
-                                listing.addMechanisms(credential.mechanism().saslName()));
+                        .forEach(credential -> listing.addMechanisms(
+                                        credential.mechanism().saslName())
+                                .addIterations(credential.iterations()));
             }
             return response.build();
         });
@@ -194,29 +237,38 @@ public final class SecurityApi {
 
     /** Sets the rates that are given, in bytes per second; 0 removes a rate. */
     public CompletableFuture<SetQuotaResponse> setQuota(RequestContext context, SetQuotaRequest request) {
-        QuotaEntry quota = request.getQuota();
-        var change = new SecurityRequest.SetQuota(
-                quota.getPrincipal(),
-                CommonMessages.optional(quota.hasProduceBytesPerSecond(), quota.getProduceBytesPerSecond()),
-                CommonMessages.optional(quota.hasFetchBytesPerSecond(), quota.getFetchBytesPerSecond()));
-        return change(context, "SetQuota", AclOperation.ALTER_CONFIGS, change)
+        return accessControl
+                .ifAllowed(
+                        context,
+                        AclOperation.ALTER_CONFIGS,
+                        Resource.CLUSTER,
+                        () -> alterQuota(context, QuotaMessages.change(request.getQuota())))
                 .thenApply(_ -> SetQuotaResponse.getDefaultInstance());
     }
 
+    public CompletableFuture<AlterClientQuotaResponse> alterClientQuota(
+            RequestContext context, AlterClientQuotaRequest request) {
+        return alterQuota(context, QuotaMessages.change(request))
+                .thenApply(_ -> AlterClientQuotaResponse.getDefaultInstance());
+    }
+
+    /** Returns the quota if it has changed. */
+    public CompletableFuture<List<SecurityEntry>> alterQuota(
+            RequestContext context, SecurityRequest.AlterQuota request) {
+        return change(context, "SetQuota", AclOperation.ALTER_CONFIGS, request);
+    }
+
     public CompletableFuture<ListQuotasResponse> listQuotas(RequestContext context) {
-        return read(context, AclOperation.DESCRIBE_CONFIGS).thenApply(security -> {
-            ListQuotasResponse.Builder response = ListQuotasResponse.newBuilder();
-            for (Quota quota : security.quotas()) {
-                QuotaEntry.Builder entry = response.addQuotasBuilder().setPrincipal(quota.principal());
-                if (quota.produceBytesPerSecond() > 0) {
-                    entry.setProduceBytesPerSecond(quota.produceBytesPerSecond());
-                }
-                if (quota.fetchBytesPerSecond() > 0) {
-                    entry.setFetchBytesPerSecond(quota.fetchBytesPerSecond());
-                }
-            }
-            return response.build();
-        });
+        return quotas(context).thenApply(QuotaMessages::principalRates);
+    }
+
+    public CompletableFuture<ListClientQuotasResponse> listClientQuotas(RequestContext context) {
+        return quotas(context).thenApply(QuotaMessages::all);
+    }
+
+    /** Returns the quotas of all entities. */
+    public CompletableFuture<List<Quota>> quotas(RequestContext context) {
+        return read(context, AclOperation.DESCRIBE_CONFIGS).thenApplyAsync(SecurityImage::quotas, executor);
     }
 
     private CompletableFuture<SecurityImage> read(RequestContext context, AclOperation operation) {

@@ -6,138 +6,140 @@ import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.ReplicaView;
 import dev.balsa.broker.partition.fetch.CommitWaiter;
-import dev.balsa.broker.partition.fetch.Isolation;
-import dev.balsa.broker.partition.fetch.ReadOutcome;
-import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One long-polling fetch. It reads the partitions in order, each within the remaining response size. If that
- * yields too few bytes, it waits for commits on all of them and reads again. Each step starts the next, so only
- * one thread is active at a time.
+ * One long-polling fetch. It reads the pending partitions. If that yields too few bytes, it waits for commits, and then
+ * reads the partitions that have changed. Each step starts the next, so only one thread is active at a time.
  */
 final class DelayedFetch {
-    /** Memory is reserved after a read, so this bounds the work wasted when the reservation fails. */
-    private static final int MAX_READ_BYTES = 4 << 20;
-
-    /** Bounds the work of one fetch on aborted batches. The remaining partitions are returned empty. */
-    private static final int MAX_DISCARDED_BYTES = 16 << 20;
-
-    private static final class PartitionState {
-        private final FetchApi.Partition request;
-        private @Nullable PartitionReplica replica;
-        private @Nullable Failure failure;
-        private ReadOutcome.@Nullable Found found;
-
-        PartitionState(FetchApi.Partition request) {
-            this.request = request;
-        }
-
-        boolean endsLongPoll(Isolation isolation) {
-            return failure != null || (found != null && found.endsLongPoll(request.offset(), isolation));
-        }
-
-        void discardBatches() {
-            if (found != null) {
-                found.memory().close();
-                found = found.withoutBatches(request.offset());
-            }
-        }
-    }
-
     private final PartitionRouter router;
     private final MonotonicClock clock;
     private final Quotas.Meter meter;
     private final RequestContext context;
     private final FetchApi.Request request;
-    private final List<PartitionState> partitions = new ArrayList<>();
-    private final CompletableFuture<List<Result<FetchedRecords>>> results = new CompletableFuture<>();
+    private final WatchedPartitions partitions;
+    private final int generation;
+    /** 0 for a full request. */
+    private final int sessionId;
+
+    private final Map<PartitionId, PartitionRead> latestReads = new LinkedHashMap<>();
+    private final CompletableFuture<FetchApi.Response> response = new CompletableFuture<>();
     private final long waitUntilNanos;
     private final long deadlineNanos;
     private final int maxResponseBytes;
-
     /** Set if the principal stayed over its quota for half of the timeout. The response is then empty. */
     private boolean isThrottled;
-
-    private long fetchedBytes;
-    private long discardedBytes;
 
     DelayedFetch(
             PartitionRouter router,
             MonotonicClock clock,
             Quotas.Meter meter,
             RequestContext context,
-            FetchApi.Request request) {
+            FetchApi.Request request,
+            WatchedPartitions partitions,
+            int generation,
+            int sessionId) {
         this.router = router;
         this.clock = clock;
         this.meter = meter;
         this.maxResponseBytes = meter.limit(request.maxBytes());
         this.context = context;
         this.request = request;
+        this.partitions = partitions;
+        this.generation = generation;
+        this.sessionId = sessionId;
         long timeoutNanos = context.timeoutNanos(request.timeoutMs());
         long now = clock.nanos();
         this.deadlineNanos = now + timeoutNanos;
         this.waitUntilNanos = now + Math.min(TimeUnit.MILLISECONDS.toNanos(request.maxWaitMs()), timeoutNanos);
     }
 
-    CompletableFuture<List<Result<FetchedRecords>>> start() {
-        var _ = meter.awaitPaid((deadlineNanos - clock.nanos()) / 2)
-                .thenAccept(isPaid -> {
-                    isThrottled = !isPaid;
-                    route();
-                })
-                .exceptionally(thrown -> {
-                    results.completeExceptionally(thrown);
-                    return null;
+    /** Serves a full request, with one result per partition, in order. */
+    static CompletableFuture<List<Result<FetchedRecords>>> full(
+            PartitionRouter router,
+            MonotonicClock clock,
+            Quotas.Meter meter,
+            RequestContext context,
+            FetchApi.Request request) {
+        var partitions =
+                new WatchedPartitions(request.isolation(), request.preference().allowsFollower());
+        int generation = partitions.update(request.partitions(), List.of());
+        CompletableFuture<List<Result<FetchedRecords>>> results = new CompletableFuture<>();
+        var _ = new DelayedFetch(router, clock, meter, context, request, partitions, generation, 0)
+                .start()
+                .whenComplete((response, thrown) -> {
+                    partitions.clear();
+                    if (thrown != null) {
+                        results.completeExceptionally(thrown);
+                    } else if (!results.complete(response.results())) {
+                        response.release();
+                    }
                 });
         return results;
     }
 
-    private void route() {
-        for (FetchApi.Partition requested : request.partitions()) {
-            PartitionState partition = new PartitionState(requested);
-            partitions.add(partition);
-            try {
-                PartitionReplica replica = router.localLeader(requested.id());
-                partition.failure = PartitionRouter.topicMismatch(replica, requested.topicId());
-                partition.replica = partition.failure == null ? replica : null;
-            } catch (FailureException e) {
-                partition.failure = e.failure();
-            }
-        }
-        awaitBarriers();
+    CompletableFuture<FetchApi.Response> start() {
+        var _ = meter.awaitPaid((deadlineNanos - clock.nanos()) / 2)
+                .thenAccept(isPaid -> {
+                    isThrottled = !isPaid;
+                    readPending();
+                })
+                .exceptionally(thrown -> {
+                    response.completeExceptionally(thrown);
+                    return null;
+                });
+        return response;
     }
 
-    /**
-     * A deposed leader may still hold its lease. Only a quorum can confirm that an offset is beyond the end, and
-     * {@code OFFSET_OUT_OF_RANGE} makes the consumer give up its position.
-     */
-    private boolean needsBarrier(FetchApi.Partition requested, PartitionReplica replica) {
-        return request.linearizable() || requested.offset() > replica.view().highWatermark();
+    private boolean isIncremental() {
+        return sessionId != 0;
     }
 
     /** The read barriers run concurrently, since each takes a round trip to a quorum. */
-    private void awaitBarriers() {
-        AtomicInteger pending = new AtomicInteger(1);
+    private void readPending() {
+        WatchedPartitions.Pending pending = partitions.pending(generation);
+        if (pending == null) {
+            respond();
+            return;
+        }
+        AtomicInteger barriers = new AtomicInteger(1);
         Runnable countDown = () -> {
-            if (pending.decrementAndGet() == 0) {
-                readFrom(0);
+            if (barriers.decrementAndGet() == 0) {
+                int maxBytes = isThrottled ? 0 : maxResponseBytes;
+                new ReadRound(
+                                context,
+                                request,
+                                pending.reads(),
+                                maxBytes,
+                                isIncremental(),
+                                bytes -> onRead(pending, bytes))
+                        .run();
             }
         };
-        for (PartitionState partition : partitions) {
-            if (partition.replica != null && needsBarrier(partition.request, partition.replica)) {
-                pending.incrementAndGet();
-                partition.replica.awaitBarrier(deadlineNanos, countDown, failure -> {
-                    partition.failure = failure;
+        for (PartitionRead read : pending.reads()) {
+            PartitionRead previous = latestReads.put(read.request.id(), read);
+            if (previous != null) {
+                read.replica = previous.replica;
+                continue;
+            }
+            route(read);
+            if (read.replica != null && needsBarrier(read.request, read.replica)) {
+                barriers.incrementAndGet();
+                read.replica.awaitBarrier(deadlineNanos, countDown, failure -> {
+                    read.failure = failure;
                     countDown.run();
                 });
             }
@@ -145,100 +147,100 @@ final class DelayedFetch {
         countDown.run();
     }
 
-    private void readFrom(int index) {
+    private void route(PartitionRead read) {
+        try {
+            PartitionReplica member =
+                    request.preference().allowsFollower() ? router.localMember(read.request.id()) : null;
+            PartitionReplica replica = member == null ? router.localLeader(read.request.id()) : member;
+            read.failure = PartitionRouter.topicMismatch(replica, read.request.topicId());
+            read.replica = read.failure == null ? replica : null;
+        } catch (FailureException e) {
+            read.failure = e.failure();
+        }
+    }
+
+    /**
+     * A deposed leader may still hold its lease. Only a quorum can confirm that an offset is beyond the end, and
+     * {@code OFFSET_OUT_OF_RANGE} makes the consumer give up its position. A follower never reports that error, and if
+     * it is elected meanwhile, the commit of its first entry is the confirmation.
+     */
+    private boolean needsBarrier(FetchApi.Partition requested, PartitionReplica replica) {
+        ReplicaView view = replica.view();
+        return request.linearizable() || (view.leads() && requested.offset() > view.highWatermark());
+    }
+
+    private void onRead(WatchedPartitions.Pending pending, long fetchedBytes) {
+        List<PartitionRead> reads = pending.reads();
         if (context.isCancelled()) {
-            partitions.forEach(PartitionState::discardBatches);
-            results.cancel(false);
+            reads.forEach(PartitionRead::discardBatches);
+            response.cancel(false);
             return;
         }
-        for (int i = index; i < partitions.size(); i++) {
-            PartitionState partition = partitions.get(i);
-            if (partition.replica != null && partition.failure == null) {
-                read(partition, partition.replica, i + 1);
-                return;
+        long nowNanos = clock.nanos();
+        long missingBytes = Math.clamp(request.minBytes(), 1, maxResponseBytes) - fetchedBytes;
+        boolean waits = missingBytes > 0
+                && !isThrottled
+                && nowNanos - waitUntilNanos < 0
+                && reads.stream().noneMatch(read -> read.endsLongPoll(request.isolation()));
+        for (PartitionRead read : reads) {
+            if (waits || (isIncremental() && read.isIdle(request.isolation()))) {
+                partitions.watch(read, nowNanos);
             }
         }
-        long missingBytes = Math.clamp(request.minBytes(), 1, maxResponseBytes) - fetchedBytes;
-        if (missingBytes <= 0
-                || isThrottled
-                || clock.nanos() - waitUntilNanos >= 0
-                || partitions.stream().anyMatch(partition -> partition.endsLongPoll(request.isolation()))) {
-            meter.charge(fetchedBytes);
-            results.complete(partitions.stream().map(this::result).toList());
+        if (waits) {
+            awaitCommits(pending, missingBytes);
         } else {
-            awaitCommits(missingBytes);
-        }
-    }
-
-    private void read(PartitionState partition, PartitionReplica replica, int nextIndex) {
-        FetchApi.Partition requested = partition.request;
-        boolean mayRead = !isThrottled && discardedBytes < MAX_DISCARDED_BYTES;
-        int maxBytes = (int) Math.min(Math.min(requested.maxBytes(), MAX_READ_BYTES), maxResponseBytes - fetchedBytes);
-        replica.read(new ReadRequest(
-                requested.offset(),
-                mayRead ? maxBytes : 0,
-                mayRead && fetchedBytes == 0,
-                requested.leaderEpoch(),
-                request.isolation(),
-                outcome -> {
-                    switch (outcome) {
-                        case ReadOutcome.Found found -> onRead(partition, found);
-                        case ReadOutcome.Failed(Failure failure) -> partition.failure = failure;
-                    }
-                    readFrom(nextIndex);
-                }));
-    }
-
-    private void onRead(PartitionState partition, ReadOutcome.Found found) {
-        partition.found = found;
-        discardedBytes += found.discardedBytes();
-        if (found.sizeBytes() == 0 || context.memory().reserveResponse(found.sizeBytes())) {
-            fetchedBytes += found.sizeBytes();
-            return;
-        }
-        partition.discardBatches();
-        // With records from other partitions the client makes progress, and fetches the rest next time.
-        if (fetchedBytes == 0) {
-            partition.failure = FetchApi.responseMemoryExhausted();
+            meter.charge(fetchedBytes);
+            respond();
         }
     }
 
     /** A waiting fetch holds no memory: it discards its batches and reads them again later. */
-    private void awaitCommits(long missingBytes) {
-        partitions.forEach(PartitionState::discardBatches);
-        fetchedBytes = 0;
-        discardedBytes = 0;
+    private void awaitCommits(WatchedPartitions.Pending pending, long missingBytes) {
+        pending.reads().forEach(PartitionRead::discardBatches);
         context.memory().releaseResponses();
-        CommitWaiter waiter = new CommitWaiter(missingBytes, waitUntilNanos, new CommitWaiter.Listener() {
+        CommitWaiter waiter = new CommitWaiter(Long.MAX_VALUE, waitUntilNanos, new CommitWaiter.Listener() {
             @Override
             public void onReady() {
-                readFrom(0);
+                readPending();
             }
 
             @Override
             public void onRejected(Failure failure) {
-                results.completeExceptionally(failure.toException());
+                response.completeExceptionally(failure.toException());
             }
         });
         context.onCancel(() -> {
             waiter.cancel();
-            results.cancel(false);
+            response.cancel(false);
         });
-        for (PartitionState partition : partitions) {
-            if (partition.replica != null && partition.found != null) {
-                partition.replica.awaitCommit(
-                        waiter, partition.found.endOffset(request.isolation()), request.isolation());
+        partitions.await(generation, pending, missingBytes, waiter);
+    }
+
+    private void respond() {
+        var fetched = new FetchApi.Response(sessionId, new ArrayList<>(), new ArrayList<>());
+        for (PartitionRead read : latestReads.values()) {
+            Result<FetchedRecords> result = result(read);
+            if (result != null && (!isIncremental() || partitions.report(read.request, result))) {
+                fetched.partitions().add(read.request);
+                fetched.results().add(result);
             }
+        }
+        if (!response.complete(fetched)) {
+            fetched.release();
         }
     }
 
-    private Result<FetchedRecords> result(PartitionState partition) {
-        if (partition.failure != null) {
-            router.observer().onFetchError(partition.failure.reason());
-            return router.failed(partition.failure);
+    /** Returns null for a partition that an incremental fetch had no room for. */
+    private @Nullable Result<FetchedRecords> result(PartitionRead read) {
+        if (read.failure != null) {
+            router.observer().onFetchError(read.failure.reason());
+            return router.failed(read.failure);
         }
-        ReadOutcome.Found found = Objects.requireNonNull(partition.found);
-        router.observer().onFetched(partition.request.id().topic(), found.batches());
-        return new Result.Ok<>(new FetchedRecords(found));
+        if (read.found == null) {
+            return null;
+        }
+        router.observer().onFetched(read.request.id().topic(), read.found.batches());
+        return new Result.Ok<>(new FetchedRecords(read.found));
     }
 }

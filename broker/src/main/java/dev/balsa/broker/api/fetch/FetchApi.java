@@ -9,6 +9,7 @@ import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.AccessWatch;
 import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.api.routing.Forwarding;
@@ -18,6 +19,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.fetch.Isolation;
+import dev.balsa.broker.partition.fetch.ReadPreference;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Quota;
@@ -40,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads committed records and looks up offsets. */
 public final class FetchApi {
     /** As many as a cluster can have. */
-    private static final int MAX_PARTITIONS = 20_000;
+    static final int MAX_PARTITIONS = 20_000;
 
     private static final int MAX_WAIT_MS = 30_000;
     private static final int MAX_BYTES = 32 << 20;
@@ -75,6 +77,7 @@ public final class FetchApi {
      * @param maxWaitMs how long to wait for {@code minBytes}; up to 30,000
      * @param maxBytes up to 32 MiB; 0 for 3 MiB. The first batch is returned even if it is larger.
      * @param linearizable confirm leadership with a quorum first, instead of relying on the read lease
+     * @param preference {@link ReadPreference#LEADER}, or from {@link ReplicaSelector}
      */
     public record Request(
             List<Partition> partitions,
@@ -82,9 +85,21 @@ public final class FetchApi {
             int minBytes,
             int maxBytes,
             boolean linearizable,
-            Isolation isolation) {
+            Isolation isolation,
+            ReadPreference preference) {
         public Request {
             maxBytes = maxBytes == 0 ? DEFAULT_BYTES : maxBytes;
+        }
+
+        /** A fetch from leaders. */
+        public Request(
+                List<Partition> partitions,
+                int maxWaitMs,
+                int minBytes,
+                int maxBytes,
+                boolean linearizable,
+                Isolation isolation) {
+            this(partitions, maxWaitMs, minBytes, maxBytes, linearizable, isolation, ReadPreference.LEADER);
         }
 
         /** The timeout of the whole request, including the long poll. */
@@ -93,11 +108,11 @@ public final class FetchApi {
         }
 
         Request withoutWait(List<Partition> others) {
-            return new Request(others, 0, minBytes, maxBytes, linearizable, isolation);
+            return new Request(others, 0, minBytes, maxBytes, linearizable, isolation, preference);
         }
 
-        void validate() throws FailureException {
-            Failures.checkRange("the number of partitions", partitions.size(), 1, MAX_PARTITIONS);
+        void validate(int minPartitions) throws FailureException {
+            Failures.checkRange("the number of partitions", partitions.size(), minPartitions, MAX_PARTITIONS);
             Failures.checkRange("max_wait_ms", maxWaitMs, 0, MAX_WAIT_MS);
             Failures.checkRange("min_bytes", minBytes, 0, MAX_BYTES);
             Failures.checkRange("max_bytes", maxBytes, 0, MAX_BYTES);
@@ -105,6 +120,47 @@ public final class FetchApi {
                 Failures.checkRange("max_bytes of a partition", partition.maxBytes(), 0, MAX_BYTES);
             }
             Failures.checkDistinct(partitions.stream().map(Partition::id).toList());
+        }
+    }
+
+    /**
+     * The place of a request in a fetch session (KIP-227).
+     *
+     * @param id the session to continue or close, or 0
+     * @param epoch {@link #OPEN}, {@link #CLOSE}, or from 1 the number of an incremental request
+     * @param forgotten the partitions that an incremental request removes
+     * @param version the front end's protocol version, which cannot change within a session
+     */
+    public record Session(int id, int epoch, List<PartitionId> forgotten, int version) {
+        /** The epoch of a full request that asks for a new session. */
+        public static final int OPEN = 0;
+        /** The epoch of a full request that asks for none. */
+        public static final int CLOSE = -1;
+
+        public static final Session NONE = new Session(0, CLOSE, List.of(), 0);
+
+        public boolean isIncremental() {
+            return epoch != OPEN && epoch != CLOSE;
+        }
+    }
+
+    /**
+     * @param sessionId the session in which to continue, or 0
+     * @param partitions those of a full request, in order, or those of a session that have something new
+     * @param results one per partition
+     */
+    public record Response(int sessionId, List<Partition> partitions, List<Result<FetchedRecords>> results) {
+        /** The total size of the batches. */
+        public long sizeBytes() {
+            return results.stream()
+                    .mapToLong(result ->
+                            result instanceof Result.Ok<FetchedRecords>(var records) ? records.sizeBytes() : 0)
+                    .sum();
+        }
+
+        /** Releases all {@link FetchedRecords}. */
+        public void release() {
+            results.forEach(result -> result.match(FetchedRecords::release, _ -> {}));
         }
     }
 
@@ -116,6 +172,8 @@ public final class FetchApi {
         LATEST,
         /** The first offset at or after a timestamp; -1 if there is none. */
         TIMESTAMP,
+        /** The first offset with the largest timestamp (KIP-734); -1 if there is none. */
+        MAX_TIMESTAMP,
         /** The client chose none; fails with {@code INVALID_REQUEST}. */
         UNSPECIFIED
     }
@@ -133,15 +191,20 @@ public final class FetchApi {
             Isolation isolation) {}
     /**
      * @param offset -1 if no record matches a timestamp
-     * @param match the record, if a {@link OffsetKind#TIMESTAMP} query found one
+     * @param leaderEpoch at most that of the record at the offset, or for {@link OffsetKind#LATEST} the current one; -1
+     *     without an offset
+     * @param match the record, if a query by timestamp found one
      */
-    public record FoundOffset(long offset, Optional<TimestampMatch> match) {
-        static FoundOffset of(long offset) {
-            return new FoundOffset(offset, Optional.empty());
+    public record FoundOffset(long offset, int leaderEpoch, Optional<TimestampMatch> match) {
+        public static final FoundOffset NONE = of(-1, -1);
+
+        static FoundOffset of(long offset, int leaderEpoch) {
+            return new FoundOffset(offset, leaderEpoch, Optional.empty());
         }
 
         static FoundOffset of(Optional<TimestampMatch> match) {
-            return new FoundOffset(match.map(TimestampMatch::offset).orElse(-1L), match);
+            return match.map(record -> new FoundOffset(record.offset(), record.leaderEpoch(), match))
+                    .orElse(NONE);
         }
     }
 
@@ -179,13 +242,19 @@ public final class FetchApi {
     private final AtomicInteger subscriptions = new AtomicInteger();
     private final AccessControl accessControl;
     private final Quotas quotas;
+    private final Interception interception;
+    private final FetchSessions sessions;
     /** @param executor runs subscribers; must not reject tasks */
     public FetchApi(
             PartitionRouter router,
             MonotonicClock clock,
             Executor executor,
             AccessControl accessControl,
-            Quotas quotas) {
+            Quotas quotas,
+            Interception interception,
+            FetchSessions sessions) {
+        this.sessions = sessions;
+        this.interception = interception;
         this.accessControl = accessControl;
         this.quotas = quotas;
         this.router = router;
@@ -203,17 +272,53 @@ public final class FetchApi {
     public CompletableFuture<List<Result<FetchedRecords>>> fetch(
             RequestContext context, Request request, @Nullable Forwarding<Request, FetchedRecords> forwarding) {
         return Futures.attempt(() -> {
-            request.validate();
-            return AuthorizedFetch.start(
-                    accessControl,
-                    context,
-                    request,
-                    forwarding == null ? this::readLocally : (attempt, allowed) -> read(attempt, allowed, forwarding));
+            request.validate(1);
+            AuthorizedFetch.Reader reader =
+                    forwarding == null ? this::readLocally : (attempt, allowed) -> read(attempt, allowed, forwarding);
+            return interception.isEnabled() && !Interception.isForwarded(context)
+                    ? new InterceptedFetch(interception, context, request)
+                            .start(rest -> AuthorizedFetch.start(accessControl, context, rest, reader))
+                    : AuthorizedFetch.start(accessControl, context, request, reader);
+        });
+    }
+
+    /**
+     * Like {@link #fetch(RequestContext, Request, Forwarding)}, within a fetch session. An incremental request fails
+     * with {@code FETCH_SESSION_NOT_FOUND} if the client must send a full one. Only local reads without a barrier or
+     * request faults get a session.
+     *
+     * @param request may have no partitions if it names a session
+     * @return the response, which the caller must release
+     */
+    public CompletableFuture<Response> fetch(
+            RequestContext context,
+            Request request,
+            Session session,
+            @Nullable Forwarding<Request, FetchedRecords> forwarding) {
+        return accessControl.serve(context, access -> {
+            var inSession = new SessionFetch(sessions, accessControl, access, request, session);
+            boolean allowsSession = forwarding == null && !request.linearizable() && !interception.isEnabled();
+            if (!session.isIncremental() || !allowsSession) {
+                inSession.close();
+            }
+            if (session.isIncremental()) {
+                request.validate(0);
+                return inSession.fetchIncrementally((partitions, generation) -> new DelayedFetch(
+                                router, clock, meter(context), context, request, partitions, generation, session.id())
+                        .start());
+            }
+            if (request.partitions().isEmpty() && session.id() != 0) {
+                return CompletableFuture.completedFuture(new Response(0, List.of(), List.of()));
+            }
+            boolean opens = allowsSession && session.epoch() == Session.OPEN;
+            return fetch(context, request, forwarding)
+                    .thenApply(results ->
+                            new Response(opens ? inSession.open(results) : 0, request.partitions(), results));
         });
     }
 
     private CompletableFuture<List<Result<FetchedRecords>>> readLocally(RequestContext context, Request request) {
-        return new DelayedFetch(router, clock, meter(context), context, request).start();
+        return DelayedFetch.full(router, clock, meter(context), context, request);
     }
 
     private Quotas.Meter meter(RequestContext context) {
@@ -224,7 +329,10 @@ public final class FetchApi {
             RequestContext context, Request request, Forwarding<Request, FetchedRecords> remote) {
         Map<Integer, List<Integer>> indexesByLeader = new TreeMap<>();
         for (int i = 0; i < request.partitions().size(); i++) {
-            int leaderId = remoteLeader(request.partitions().get(i).id()).orElse(ForwardedFetch.LOCAL);
+            PartitionId id = request.partitions().get(i).id();
+            int leaderId = request.preference().allowsFollower() && router.localMember(id) != null
+                    ? ForwardedFetch.LOCAL
+                    : remoteLeader(id).orElse(ForwardedFetch.LOCAL);
             indexesByLeader.computeIfAbsent(leaderId, _ -> new ArrayList<>()).add(i);
         }
         return indexesByLeader.size() == 1 && indexesByLeader.containsKey(ForwardedFetch.LOCAL)
@@ -259,9 +367,12 @@ public final class FetchApi {
         mayRead.verify(access);
         Executor executor = responses.forConnectionOf(context.memory());
         OptionalInt leader = remoteLeader(request.partition());
-        if (leader.isPresent()) {
+        // As a series of fetches, a subscription is subject to request faults.
+        if (leader.isPresent() || interception.isEnabled()) {
             new ForwardedSubscription(this, router, fetches, executor, context, request, stream, subscriber)
-                    .start(leader.getAsInt(), offsets);
+                    .start(queries -> leader.isPresent()
+                            ? offsets.forward(leader.getAsInt(), queries, context.timeoutNanos())
+                            : listOffsets(context, queries, offsets));
             return;
         }
         PartitionReplica replica;
@@ -333,30 +444,32 @@ public final class FetchApi {
                     }
                     switch (query.kind()) {
                         case EARLIEST ->
-                            replica.bounds(
-                                    bounds -> onValue.accept(FoundOffset.of(bounds.logStartOffset())), onFailure);
+                            replica.logStart(
+                                    (offset, epoch) -> onValue.accept(FoundOffset.of(offset, epoch)), onFailure);
                         // A stale high watermark would let a consumer stop before an acknowledged record.
                         case LATEST ->
                             replica.awaitBarrier(
                                     deadlineNanos,
                                     () -> replica.bounds(
-                                            bounds ->
-                                                    onValue.accept(FoundOffset.of(bounds.endOffset(query.isolation()))),
+                                            bounds -> onValue.accept(FoundOffset.of(
+                                                    bounds.endOffset(query.isolation()), bounds.leaderEpoch())),
                                             onFailure),
                                     onFailure);
-                        case TIMESTAMP ->
+                        case TIMESTAMP, MAX_TIMESTAMP ->
                             timeLookups.submit(
                                     connection,
                                     new TimeLookups.Lookup(
                                             replica,
-                                            query.timestampMs(),
+                                            query.kind() == OffsetKind.TIMESTAMP
+                                                    ? OptionalLong.of(query.timestampMs())
+                                                    : OptionalLong.empty(),
                                             query.isolation(),
                                             isAbandoned,
                                             match -> onValue.accept(FoundOffset.of(match)),
                                             onFailure));
                         case UNSPECIFIED ->
-                            onFailure.accept(
-                                    Failures.invalid("the query is empty; set earliest, latest or timestamp_ms"));
+                            onFailure.accept(Failures.invalid(
+                                    "the query is empty; set earliest, latest, timestamp_ms or max_timestamp"));
                     }
                 });
         context.onCancel(() -> timeLookups.purge(connection));

@@ -9,6 +9,7 @@ import dev.balsa.log.entry.StoredEntries;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -44,6 +45,7 @@ public final class FetchedRecords {
                 bounds.lastStableOffset(),
                 bounds.logStartOffset(),
                 bounds.leaderEpoch(),
+                OptionalInt.empty(),
                 StoredEntries.NONE));
     }
 
@@ -123,6 +125,11 @@ public final class FetchedRecords {
 
     public int leaderEpoch() {
         return found.leaderEpoch();
+    }
+
+    /** The broker from which the client should fetch this partition (KIP-392). There are no batches then. */
+    public OptionalInt preferredReplica() {
+        return found.preferredReplica();
     }
 
     /** Returns the buffers to their pool. Idempotent and thread-safe. */

@@ -180,11 +180,12 @@ final class ForwardedFetch {
                 minBytes,
                 leader.id() == LOCAL ? shareBytes : Math.min(shareBytes, MAX_REMOTE_BYTES),
                 request.linearizable(),
-                request.isolation());
+                request.isolation(),
+                request.preference());
         CompletableFuture<Response> response = new CompletableFuture<>();
         CompletableFuture<List<Result<FetchedRecords>>> call;
         if (leader.id() == LOCAL) {
-            call = new DelayedFetch(router, clock, meter, new PartialRequest(context, response), part).start();
+            call = DelayedFetch.full(router, clock, meter, new PartialRequest(context, response), part);
         } else {
             long leftNanos = deadlineNanos - clock.nanos();
             long timeoutNanos = Math.min(leftNanos, TimeUnit.MILLISECONDS.toNanos(maxWaitMs) + READ_TIMEOUT_NANOS);

@@ -59,11 +59,12 @@ final class ForwardedSubscription {
         this.subscriber = subscriber;
     }
 
-    void start(int leaderId, Forwarding<List<FetchApi.OffsetQuery>, FetchApi.FoundOffset> offsets) {
+    /** @param offsets looks up offsets at the leader */
+    void start(Function<List<FetchApi.OffsetQuery>, CompletableFuture<List<Result<FetchApi.FoundOffset>>>> offsets) {
         stream.onReady(this::onClientReady);
         Function<FetchApi.OffsetKind, CompletableFuture<Long>> lookUp = kind -> {
             var query = new FetchApi.OffsetQuery(request.partition(), kind, 0, null, request.isolation());
-            return offsets.forward(leaderId, List.of(query), context.timeoutNanos())
+            return offsets.apply(List.of(query))
                     .thenCompose(found -> found.getFirst().toFuture())
                     .thenApply(FetchApi.FoundOffset::offset);
         };

@@ -23,6 +23,11 @@ record PartialRequest(RequestContext whole, CompletableFuture<?> response) imple
     }
 
     @Override
+    public String clientId() {
+        return whole.clientId();
+    }
+
+    @Override
     public long remainingNanos() {
         return whole.remainingNanos();
     }

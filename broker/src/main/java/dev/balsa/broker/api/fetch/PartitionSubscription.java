@@ -55,6 +55,8 @@ final class PartitionSubscription implements CommitWaiter.Listener {
     private long offset;
     private long endOffset;
     private long lastSentNanos;
+    /** Rises to the size of a read that did not fit, so that a large batch is not read again at every retry. */
+    private long bytesBeforeRead = MIN_RESERVED_BYTES;
 
     PartitionSubscription(
             PartitionRouter router,
@@ -129,22 +131,34 @@ final class PartitionSubscription implements CommitWaiter.Listener {
         }
         // The client has consumed the previous response by now.
         context.memory().releaseResponses();
-        if (!context.memory().reserveResponse(MIN_RESERVED_BYTES)) {
+        if (!context.memory().reserveResponse(bytesBeforeRead)) {
             awaitMemory();
             return;
         }
+        boolean wantsBatches = !isThrottled && offset < endOffset;
         replica.read(new ReadRequest(
                 offset,
-                isThrottled ? 0 : meter.limit(READ_BYTES),
-                !isThrottled,
+                wantsBatches ? meter.limit(READ_BYTES) : 0,
+                wantsBatches,
                 0,
                 isolation,
-                outcome -> executor.execute(() -> {
-                    switch (outcome) {
-                        case ReadOutcome.Found found -> onRead(found, isThrottled);
-                        case ReadOutcome.Failed(Failure failure) -> fail(failure);
-                    }
-                })));
+                outcome -> executor.execute(charge(outcome, isThrottled))));
+    }
+
+    /** Returns the next step. Batches are charged before they wait for the executor, where any number could pile up. */
+    private Runnable charge(ReadOutcome outcome, boolean wasThrottled) {
+        return switch (outcome) {
+            case ReadOutcome.Failed(Failure failure) -> () -> fail(failure);
+            case ReadOutcome.Found found -> {
+                if (context.memory().growResponseTo(found.sizeBytes())) {
+                    bytesBeforeRead = MIN_RESERVED_BYTES;
+                    yield () -> onRead(found, wasThrottled);
+                }
+                bytesBeforeRead = found.sizeBytes();
+                found.memory().close();
+                yield this::awaitMemory;
+            }
+        };
     }
 
     private void onRead(ReadOutcome.Found found, boolean wasThrottled) {
@@ -156,12 +170,6 @@ final class PartitionSubscription implements CommitWaiter.Listener {
         boolean advances = found.nextOffset() > offset;
         boolean due = advances || clock.nanos() - lastSentNanos >= KEEP_ALIVE_NANOS;
         if (due && offset < endOffset && state.get() != State.CLOSED) {
-            long extraBytes = found.sizeBytes() - MIN_RESERVED_BYTES;
-            if (extraBytes > 0 && !context.memory().reserveResponse(extraBytes)) {
-                found.memory().close();
-                awaitMemory();
-                return;
-            }
             try {
                 lastSentNanos = clock.nanos();
                 router.observer().onFetched(replica.partition().topic(), found.batches());

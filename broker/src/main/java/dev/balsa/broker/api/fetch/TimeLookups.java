@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -28,10 +29,12 @@ public final class TimeLookups {
 
     /**
      * Exactly one callback is called. {@code isAbandoned} tells whether the request has timed out or been cancelled.
+     *
+     * @param timestampMs empty for the largest one
      */
     public record Lookup(
             PartitionReplica replica,
-            long timestampMs,
+            OptionalLong timestampMs,
             Isolation isolation,
             BooleanSupplier isAbandoned,
             Consumer<Optional<TimestampMatch>> found,
@@ -76,12 +79,14 @@ public final class TimeLookups {
     private void start(Object key, @Nullable Lookup first) {
         for (Lookup lookup = first; lookup != null; lookup = next(key)) {
             if (!lookup.isAbandoned().getAsBoolean()) {
-                lookup.replica()
-                        .offsetForTimestamp(
-                                lookup.timestampMs(),
-                                lookup.isolation(),
-                                endingTurn(key, lookup.found()),
-                                endingTurn(key, lookup.failed()));
+                var found = endingTurn(key, lookup.found());
+                var failed = endingTurn(key, lookup.failed());
+                if (lookup.timestampMs().isPresent()) {
+                    lookup.replica()
+                            .offsetForTimestamp(lookup.timestampMs().getAsLong(), lookup.isolation(), found, failed);
+                } else {
+                    lookup.replica().offsetOfMaxTimestamp(lookup.isolation(), found, failed);
+                }
                 return;
             }
             lookup.failed().accept(TIMED_OUT);

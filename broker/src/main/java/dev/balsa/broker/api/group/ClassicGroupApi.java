@@ -1,19 +1,28 @@
 package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.host.CoordinatorReply;
+import dev.balsa.broker.coordinator.group.state.Bytes;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Kafka's classic group protocol, in which the group's leader computes the assignment. Such groups share their offsets
@@ -23,13 +32,23 @@ import java.util.concurrent.CompletableFuture;
  * meanwhile, unless the request is cancelled.
  */
 public final class ClassicGroupApi {
+    /** Version 0 of a consumer's assignment, without partitions or user data. */
+    private static final Bytes NO_PARTITIONS = Bytes.copyOf(new byte[] {0, 0, 0, 0, 0, 0, -1, -1, -1, -1});
+
+    private final Set<String> withheld = ConcurrentHashMap.newKeySet();
     private final GroupRouter router;
     private final MetadataSource metadata;
     private final MonotonicClock clock;
     private final AccessControl accessControl;
+    private final Interception interception;
 
     public ClassicGroupApi(
-            GroupRouter router, MetadataSource metadata, MonotonicClock clock, AccessControl accessControl) {
+            GroupRouter router,
+            MetadataSource metadata,
+            MonotonicClock clock,
+            AccessControl accessControl,
+            Interception interception) {
+        this.interception = interception;
         this.accessControl = accessControl;
         this.router = router;
         this.metadata = metadata;
@@ -43,28 +62,60 @@ public final class ClassicGroupApi {
      */
     public CompletableFuture<Optional<Group>> join(
             RequestContext context, GroupRequest.ClassicJoin join, int sizeBytes) {
-        return accessControl.serve(context, access -> {
+        Futures.Start<Optional<Group>> serve = () -> accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(join.group()));
             checkHasMetadata();
             return await(context, join, sizeBytes).thenApply(reply -> Optional.ofNullable(reply.group()));
         });
+        return interception.isEnabled()
+                ? interception
+                        .begin(context, Operation.JOIN, join.group(), "")
+                        .around(serve, group -> group.isPresent() ? List.of() : null)
+                : Futures.attempt(serve);
     }
 
     /** Waits for the leader's assignment, and returns the stable group. */
     public CompletableFuture<Group> sync(RequestContext context, GroupRequest.ClassicSync sync, int sizeBytes) {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(sync.group()));
-            return await(context, sync, sizeBytes)
+            boolean isWithheld = !sync.assignments().isEmpty() && withheld.remove(sync.group());
+            return await(context, isWithheld ? withoutPartitions(sync) : sync, sizeBytes)
                     .thenApply(reply -> Objects.requireNonNull(reply.group(), "sync response without a group"));
         });
     }
 
+    /**
+     * Replaces the next assignment of a cooperative group with an empty one, for {@link GroupFaultApi}. Its members
+     * revoke nothing otherwise. They then join again by themselves (KIP-429).
+     */
+    void withholdNextAssignment(String group) {
+        withheld.add(group);
+    }
+
+    private static GroupRequest.ClassicSync withoutPartitions(GroupRequest.ClassicSync sync) {
+        Map<String, GroupRequest.ClassicSync.Assignment> none = new HashMap<>(sync.assignments());
+        none.replaceAll((_, _) -> new GroupRequest.ClassicSync.Assignment(NO_PARTITIONS, Map.of()));
+        return new GroupRequest.ClassicSync(
+                sync.group(),
+                sync.memberId(),
+                sync.instanceId(),
+                sync.generation(),
+                sync.protocolType(),
+                sync.protocol(),
+                none);
+    }
+
     public CompletableFuture<?> heartbeat(
             RequestContext context, GroupRequest.ClassicHeartbeat heartbeat, int sizeBytes) {
-        return accessControl.serve(context, access -> {
+        Futures.Start<CoordinatorReply> serve = () -> accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(heartbeat.group()));
             return router.submitInOrder(context, heartbeat, sizeBytes, clock.nanos() + context.timeoutNanos());
         });
+        return interception.isEnabled()
+                ? interception
+                        .begin(context, Operation.HEARTBEAT, heartbeat.group(), "")
+                        .around(serve, _ -> List.of())
+                : Futures.attempt(serve);
     }
 
     /** Removes a member from a group of either type. The cause is truncated to 249 characters. */

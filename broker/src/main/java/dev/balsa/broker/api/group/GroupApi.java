@@ -6,10 +6,13 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Timeouts;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.routing.CoordinatorLocation;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.host.KnownTopics;
+import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
@@ -22,6 +25,8 @@ import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.GetGroupLagResponse;
+import dev.balsa.proto.v1.GroupLagSummary;
 import dev.balsa.proto.v1.GroupListing;
 import dev.balsa.proto.v1.GroupState;
 import dev.balsa.proto.v1.ListGroupsRequest;
@@ -38,6 +43,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -50,6 +56,11 @@ import java.util.stream.Stream;
 public final class GroupApi {
     private static final int MAX_WAIT_MS = 30_000;
     private static final int MAX_PAGE_SIZE = 1_000;
+    private static final int MAX_PAGE_SIZE_WITH_LAG = 100;
+    /** Each costs a ReadIndex, and the read of a batch if the group lags. */
+    private static final int MAX_LAG_PARTITIONS = 5_000;
+
+    private static final long LAG_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final int MAX_CAUSE_CHARS = 249;
 
     /** @param sinceHeartbeatMs the time since each member's last heartbeat, by member id */
@@ -66,15 +77,25 @@ public final class GroupApi {
 
     private final GroupRouter router;
     private final KnownTopics topics;
+    private final OffsetApi offsets;
     private final Peers peers;
     private final MonotonicClock clock;
     private final AccessControl accessControl;
+    private final Interception interception;
 
     public GroupApi(
-            GroupRouter router, KnownTopics topics, Peers peers, MonotonicClock clock, AccessControl accessControl) {
+            GroupRouter router,
+            KnownTopics topics,
+            OffsetApi offsets,
+            Peers peers,
+            MonotonicClock clock,
+            AccessControl accessControl,
+            Interception interception) {
+        this.interception = interception;
         this.accessControl = accessControl;
         this.router = router;
         this.topics = topics;
+        this.offsets = offsets;
         this.peers = peers;
         this.clock = clock;
     }
@@ -132,6 +153,17 @@ public final class GroupApi {
      * @param maxWaitMs how long to long poll for a new assignment; clamped to 0..30,000
      */
     public CompletableFuture<Member> heartbeat(
+            RequestContext context, GroupRequest.Heartbeat heartbeat, int maxWaitMs, int sizeBytes) {
+        if (!interception.isEnabled()) {
+            return submit(context, heartbeat, maxWaitMs, sizeBytes);
+        }
+        Operation operation = heartbeat.memberEpoch() == 0 ? Operation.JOIN : Operation.HEARTBEAT;
+        return interception
+                .begin(context, operation, heartbeat.group(), "")
+                .around(() -> submit(context, heartbeat, maxWaitMs, sizeBytes), _ -> List.of());
+    }
+
+    private CompletableFuture<Member> submit(
             RequestContext context, GroupRequest.Heartbeat heartbeat, int maxWaitMs, int sizeBytes) {
         return accessControl.serve(context, access -> {
             GroupRequest.Heartbeat authorized = authorize(access, heartbeat);
@@ -191,6 +223,7 @@ public final class GroupApi {
             GroupRequest truncated = new GroupRequest.Leave(
                     leave.group(),
                     leave.memberId(),
+                    leave.instanceId(),
                     leave.memberEpoch(),
                     leave.keepPartitions(),
                     truncate(leave.cause()));
@@ -229,13 +262,19 @@ public final class GroupApi {
      * {@code no_forward}, lists only the groups that this broker coordinates.
      */
     public CompletableFuture<ListGroupsResponse> list(RequestContext context, ListGroupsRequest request) {
-        int pageSize = request.getPageSize() <= 0 ? MAX_PAGE_SIZE : Math.min(request.getPageSize(), MAX_PAGE_SIZE);
+        int maxSize = request.getIncludeLag() ? MAX_PAGE_SIZE_WITH_LAG : MAX_PAGE_SIZE;
+        int pageSize = request.getPageSize() <= 0 ? maxSize : Math.min(request.getPageSize(), maxSize);
         return accessControl.serve(
                 context,
                 access -> list(access, request.toBuilder().setPageSize(pageSize).build()));
     }
 
-    private CompletableFuture<ListGroupsResponse> list(Access access, ListGroupsRequest query) {
+    private CompletableFuture<ListGroupsResponse> list(Access access, ListGroupsRequest query) throws FailureException {
+        if (!query.getTopic().isEmpty()) {
+            access.require(AclOperation.DESCRIBE, Resource.topic(query.getTopic()));
+        }
+        GroupFilter filter = GroupFilter.of(query, topics.catalog());
+        Map<String, Group> lagWanted = new ConcurrentHashMap<>();
         RequestContext context = access.context();
         long timeoutNanos = context.timeoutNanos();
         List<CompletableFuture<ListGroupsResponse>> pages = new ArrayList<>();
@@ -244,11 +283,20 @@ public final class GroupApi {
             int leaderId = router.leader(partition).leaderId();
             if (leaderId == router.brokerId()) {
                 pages.add(orUnreachable(
-                        router.readAll(partition, clock.nanos() + timeoutNanos, state -> page(access, state, query)),
+                        router.readAll(
+                                partition,
+                                clock.nanos() + timeoutNanos,
+                                state -> page(access, state, query, filter, lagWanted)),
                         List.of(partition)));
             } else if (!query.getNoForward()) {
                 remote.computeIfAbsent(leaderId, _ -> new ArrayList<>()).add(partition);
             }
+        }
+        if (query.getIncludeLag()) {
+            CompletableFuture<ListGroupsResponse> local = Futures.all(List.copyOf(pages))
+                    .thenComposeAsync(all -> withLag(access, merge(all, query), filter, lagWanted), router.executor());
+            pages.clear();
+            pages.add(local);
         }
         remote.forEach((leaderId, partitions) ->
                 pages.add(orUnreachable(peers.listGroups(context, leaderId, query, timeoutNanos), partitions)));
@@ -283,7 +331,45 @@ public final class GroupApi {
                 .build());
     }
 
-    private ListGroupsResponse page(Access access, GroupsState state, ListGroupsRequest query) {
+    private CompletableFuture<ListGroupsResponse> withLag(
+            Access access, ListGroupsResponse page, GroupFilter filter, Map<String, Group> groups) {
+        long deadlineNanos =
+                clock.nanos() + Math.min(LAG_TIMEOUT_NANOS, access.context().timeoutNanos() / 2);
+        Set<String> topicNames = filter.topic().isEmpty() ? Set.of() : Set.of(filter.topic());
+        List<CompletableFuture<GroupListing>> listings = new ArrayList<>();
+        long budget = MAX_LAG_PARTITIONS;
+        for (GroupListing listing : page.getGroupsList()) {
+            Group group = Objects.requireNonNull(groups.get(listing.getGroup()));
+            long partitions = filter.partitions(group).count();
+            if (partitions > budget) {
+                listings.add(CompletableFuture.completedFuture(listing));
+            } else {
+                budget -= partitions;
+                listings.add(offsets.measureLag(access, group, topicNames, deadlineNanos)
+                        .thenApply(
+                                lag -> listing.toBuilder().setLag(summary(lag)).build()));
+            }
+        }
+        return Futures.all(listings)
+                .thenApply(
+                        all -> page.toBuilder().clearGroups().addAllGroups(all).build());
+    }
+
+    private static GroupLagSummary summary(GetGroupLagResponse lag) {
+        return GroupLagSummary.newBuilder()
+                .setLagRecords(lag.getLagRecords())
+                .setLagMs(lag.getLagMs())
+                .setUncountedPartitions(lag.getUncountedPartitions())
+                .build();
+    }
+
+    /** @param lagWanted receives the listed groups, if the query asks for their lag */
+    private ListGroupsResponse page(
+            Access access,
+            GroupsState state,
+            ListGroupsRequest query,
+            GroupFilter filter,
+            Map<String, Group> lagWanted) {
         ListGroupsResponse.Builder page = ListGroupsResponse.newBuilder();
         Set<GroupState> states = Set.copyOf(query.getStatesList());
         boolean needsEmpty = states.isEmpty() || states.contains(GroupState.GROUP_STATE_EMPTY);
@@ -292,20 +378,35 @@ public final class GroupApi {
                 : state.groups().resident()) {
             if (CachedTable.NAME_ORDER.compare(group.name(), query.getPageToken()) > 0
                     && (states.isEmpty() || states.contains(state(group)))
+                    && filter.matches(group)
                     && access.allows(AclOperation.DESCRIBE, Resource.group(group.name()))) {
                 if (page.getGroupsCount() == query.getPageSize()) {
                     return page.setNextPageToken(page.getGroupsList().getLast().getGroup())
                             .build();
                 }
-                page.addGroupsBuilder()
-                        .setGroup(group.name())
-                        .setState(state(group))
-                        .setMembers(group.members().size())
-                        .setProtocolType(group.protocolType())
-                        .setCoordinatorId(router.brokerId());
+                page.addGroups(listing(group));
+                if (query.getIncludeLag()) {
+                    lagWanted.put(group.name(), group);
+                }
             }
         }
         return page.build();
+    }
+
+    /** Summarizes a group that this broker coordinates. */
+    public GroupListing listing(Group group) {
+        ClassicGroup classic = group.classic();
+        return GroupListing.newBuilder()
+                .setGroup(group.name())
+                .setState(state(group))
+                .setMembers(group.members().size())
+                .setProtocolType(group.protocolType())
+                .setAssignor(group.assignor())
+                .setAwayMembers((int)
+                        group.members().values().stream().filter(Member::away).count())
+                .setAwaitsAssignment(classic != null && classic.phase() == ClassicGroup.Phase.COMPLETING)
+                .setCoordinatorId(router.brokerId())
+                .build();
     }
 
     private static ListGroupsResponse merge(List<ListGroupsResponse> pages, ListGroupsRequest query) {

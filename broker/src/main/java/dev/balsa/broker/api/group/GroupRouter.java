@@ -98,4 +98,9 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
         }
         return group;
     }
+
+    /** Runs the work that is too long for an event loop. */
+    Executor executor() {
+        return executor;
+    }
 }

@@ -7,6 +7,9 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.Denials;
+import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
+import dev.balsa.broker.api.intercept.Interception;
+import dev.balsa.broker.api.intercept.RequestInterceptor.Effect;
 import dev.balsa.broker.coordinator.group.decide.GroupErrors;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
@@ -35,6 +38,7 @@ import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -67,6 +71,7 @@ public final class OffsetApi {
     private final InstantSource wallClock;
     private final MonotonicClock clock;
     private final AccessControl accessControl;
+    private final Interception interception;
 
     public OffsetApi(
             GroupRouter router,
@@ -75,7 +80,9 @@ public final class OffsetApi {
             TransactionRegistrar registrar,
             InstantSource wallClock,
             MonotonicClock clock,
-            AccessControl accessControl) {
+            AccessControl accessControl,
+            Interception interception) {
+        this.interception = interception;
         this.accessControl = accessControl;
         this.router = router;
         this.topics = topics;
@@ -90,6 +97,36 @@ public final class OffsetApi {
      * @return one element per offset, in order: its error, or empty if it was committed
      */
     public CompletableFuture<List<Optional<Failure>>> commit(
+            RequestContext context, GroupRequest.Commit commit, int sizeBytes) {
+        if (!interception.isEnabled()) {
+            return submit(context, commit, sizeBytes);
+        }
+        Interception.Call call = intercept(context, commit, "");
+        return call.around(() -> submit(context, commit, sizeBytes), errors -> effects(call, commit, errors));
+    }
+
+    private Interception.Call intercept(RequestContext context, GroupRequest.Commit commit, String transactionalId) {
+        List<String> names = commit.offsets().stream().map(this::topicName).toList();
+        return interception.begin(context, Operation.COMMIT, names, commit.group(), transactionalId, 0);
+    }
+
+    private String topicName(GroupRequest.Commit.Offset offset) {
+        TopicCatalog.Topic topic = offset.findTopic(topics.catalog());
+        return topic == null ? offset.topic() : topic.name();
+    }
+
+    private List<Effect> effects(Interception.Call call, GroupRequest.Commit commit, List<Optional<Failure>> errors) {
+        List<Effect> effects = new ArrayList<>();
+        for (GroupRequest.Commit.Offset offset : commit.offsets()) {
+            String topic = topicName(offset);
+            effects.add(errors.get(effects.size())
+                    .map(failure -> call.failed(topic, offset.partition(), failure))
+                    .orElseGet(() -> call.effect(topic, offset.partition(), -1, offset.offset(), 0)));
+        }
+        return effects;
+    }
+
+    private CompletableFuture<List<Optional<Failure>>> submit(
             RequestContext context, GroupRequest.Commit commit, int sizeBytes) {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(commit.group()));
@@ -111,6 +148,18 @@ public final class OffsetApi {
      * @param sizeBytes as for {@link #commit}
      */
     public CompletableFuture<?> commitInTransaction(
+            RequestContext context, TransactionIdentity transaction, GroupRequest.Commit commit, int sizeBytes) {
+        if (!interception.isEnabled()) {
+            return submit(context, transaction, commit, sizeBytes);
+        }
+        Interception.Call call = intercept(context, commit, transaction.transactionalId());
+        List<Optional<Failure>> noErrors = Collections.nCopies(commit.offsets().size(), Optional.empty());
+        return call.around(
+                () -> submit(context, transaction, commit, sizeBytes).thenApply(_ -> noErrors),
+                errors -> effects(call, commit, errors));
+    }
+
+    private CompletableFuture<?> submit(
             RequestContext context, TransactionIdentity transaction, GroupRequest.Commit commit, int sizeBytes) {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.WRITE, Resource.transactionalId(transaction.transactionalId()));
@@ -365,7 +414,8 @@ public final class OffsetApi {
         });
     }
 
-    private CompletableFuture<GetGroupLagResponse> measureLag(
+    /** Covers the topics that the principal may describe; the caller has authorized the group. */
+    CompletableFuture<GetGroupLagResponse> measureLag(
             Access access, Group group, Set<String> topicNames, long deadlineNanos) {
         long asOfMs = wallClock.millis();
         Map<PartitionKey, Member> owners = new HashMap<>();

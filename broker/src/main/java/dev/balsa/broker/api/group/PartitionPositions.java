@@ -113,7 +113,7 @@ public final class PartitionPositions {
                     this,
                     new TimeLookups.Lookup(
                             replica,
-                            query.timestampMs().getAsLong(),
+                            query.timestampMs(),
                             Isolation.READ_UNCOMMITTED,
                             () -> clock.nanos() - deadlineNanos >= 0,
                             match -> onValue.accept(new Position(

@@ -2,6 +2,8 @@ package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
+import dev.balsa.proto.v1.GetActivityRequest;
+import dev.balsa.proto.v1.GetActivityResponse;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.ListGroupsResponse;
 import java.util.List;
@@ -20,4 +22,8 @@ public interface Peers {
 
     /** Returns the index up to which another broker has applied the metadata log. */
     CompletableFuture<Long> metadataVersion(int brokerId, long timeoutNanos);
+
+    /** Reads the history of another broker. */
+    CompletableFuture<GetActivityResponse> activity(
+            RequestContext client, int brokerId, GetActivityRequest query, long timeoutNanos);
 }

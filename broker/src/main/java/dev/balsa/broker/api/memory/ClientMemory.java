@@ -2,6 +2,7 @@ package dev.balsa.broker.api.memory;
 
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.metadata.BatchLimit;
 import java.util.List;
 
 /**
@@ -10,12 +11,13 @@ import java.util.List;
  * @param produce batches whose outcome is not known yet
  * @param responses fetched records, from the read until the response has been written to the network
  * @param requests all other requests, and the fixed overhead of open requests and streams
+ * @param maxBatchBytes the largest batch that this broker's memory allows
  */
-public record ClientMemory(ByteBudget produce, ByteBudget responses, ByteBudget requests) {
+public record ClientMemory(ByteBudget produce, ByteBudget responses, ByteBudget requests, int maxBatchBytes) {
     /** The size of each budget, chosen for a 1 GiB heap and 256 MiB of direct memory. */
     public static final long DEFAULT_BYTES = 64L << 20;
 
-    /** Holds the largest request. */
+    /** Holds the largest regular request. */
     private static final long MIN_BYTES = 20L << 20;
 
     private static final int BUDGETS_PER_HEAP = 12;
@@ -31,10 +33,15 @@ public record ClientMemory(ByteBudget produce, ByteBudget responses, ByteBudget 
     }
 
     public static ClientMemory of(long produceBytes, long responseBytes, long requestBytes) {
+        return of(produceBytes, responseBytes, requestBytes, BatchLimit.HIGHEST.maxBytes());
+    }
+
+    private static ClientMemory of(long produceBytes, long responseBytes, long requestBytes, int maxBatchBytes) {
         return new ClientMemory(
                 ByteBudget.forLargeAllocations(produceBytes),
                 ByteBudget.forLargeAllocations(responseBytes),
-                ByteBudget.forSmallAllocations(requestBytes));
+                ByteBudget.forSmallAllocations(requestBytes),
+                maxBatchBytes);
     }
 
     public static ClientMemory withDefaults() {
@@ -48,10 +55,14 @@ public record ClientMemory(ByteBudget produce, ByteBudget responses, ByteBudget 
     public static ClientMemory forMemory(long heapBytes, long directBytes) {
         long bytes = Math.clamp(heapBytes / BUDGETS_PER_HEAP, MIN_BYTES, DEFAULT_BYTES);
         long requestBytes = Math.max(bytes, heapBytes / BUDGETS_PER_LARGE_HEAP);
-        return of(requestBytes, Math.clamp(directBytes / BUDGETS_PER_DIRECT_MEMORY, bytes, requestBytes), requestBytes);
+        return of(
+                requestBytes,
+                Math.clamp(directBytes / BUDGETS_PER_DIRECT_MEMORY, bytes, requestBytes),
+                requestBytes,
+                BatchLimit.bytesFor(heapBytes, directBytes));
     }
 
-    /** The heap that one decoded request may take: 16 to 32 MiB. */
+    /** The heap that one decoded request may take, apart from large batches: 16 to 32 MiB. */
     public long maxRequestBytes() {
         return Math.clamp(requests.limitBytes() / 2, MIN_REQUEST_LIMIT_BYTES, DEFAULT_BYTES / 2);
     }

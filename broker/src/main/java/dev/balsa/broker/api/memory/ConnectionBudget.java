@@ -14,7 +14,8 @@ public final class ConnectionBudget {
 
     public enum Protocol {
         GRPC,
-        KAFKA
+        KAFKA,
+        HTTP
     }
 
     private final IntSupplier max;

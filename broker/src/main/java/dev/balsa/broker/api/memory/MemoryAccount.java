@@ -26,6 +26,9 @@ public final class MemoryAccount implements AutoCloseable {
     private final ClientMemory.Shares shares;
     private long responseBytes;
     private long requestBytes;
+    // The parts of both that are large acquisitions.
+    private long largeResponseBytes;
+    private long largeRequestBytes;
     private Priority priority = Priority.NORMAL;
     private boolean closed;
     private Runnable onClose = () -> {};
@@ -49,6 +52,7 @@ public final class MemoryAccount implements AutoCloseable {
     public synchronized boolean reserveResponse(long bytes) {
         boolean reserved = !closed && memory.responses().tryAcquire(shares.responses(), bytes);
         responseBytes += reserved ? bytes : 0;
+        largeResponseBytes += reserved && memory.responses().isLarge(bytes) ? bytes : 0;
         return reserved;
     }
 
@@ -70,7 +74,8 @@ public final class MemoryAccount implements AutoCloseable {
     }
 
     public synchronized void releaseResponses() {
-        memory.responses().release(shares.responses(), responseBytes);
+        memory.responses().release(shares.responses(), responseBytes, largeResponseBytes);
+        largeResponseBytes = 0;
         responseBytes = 0;
     }
 
@@ -85,13 +90,16 @@ public final class MemoryAccount implements AutoCloseable {
                 && priority.admits(memory.requests(), bytes)
                 && memory.requests().tryAcquire(shares.requests(), bytes);
         requestBytes += reserved ? bytes : 0;
+        largeRequestBytes += reserved && memory.requests().isLarge(bytes) ? bytes : 0;
         return reserved;
     }
 
     /** Releases memory obtained from {@link #reserve}. */
     public synchronized void release(long bytes) {
         if (!closed) {
-            memory.requests().release(shares.requests(), bytes);
+            long largeBytes = memory.requests().isLarge(bytes) ? Math.min(bytes, largeRequestBytes) : 0;
+            memory.requests().release(shares.requests(), bytes, largeBytes);
+            largeRequestBytes -= largeBytes;
             requestBytes -= bytes;
         }
     }

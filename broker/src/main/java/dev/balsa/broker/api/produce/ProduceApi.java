@@ -8,12 +8,15 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.routing.Forwarding;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.api.routing.TopicAutoCreation;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BatchLimit;
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
@@ -29,11 +32,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Appends record batches to partitions. See {@link WriteValidation} for the threads that validate them. */
 public final class ProduceApi {
-    private static final int MAX_WRITES = 4_096;
+    static final int MAX_WRITES = 4_096;
 
     /**
      * Delaying responses cannot slow down a client that does not wait for them, so beyond this delay its requests are
@@ -43,10 +48,10 @@ public final class ProduceApi {
     /** Supplies a batch once its partition is known to be led by this broker. */
     public interface Payload {
         /**
-         * @param maxBatchBytes the batch size limit, at which an encoder may stop early
+         * @param limit the size at which an encoder may stop early
          * @return one RecordBatch v2, which the caller must not modify afterwards
          */
-        ByteBuffer batch(int maxBatchBytes) throws FailureException;
+        ByteBuffer batch(BatchLimit limit) throws FailureException;
     }
 
     /**
@@ -59,9 +64,14 @@ public final class ProduceApi {
      *     Kafka. The batch may then repeat a forgotten one, or overtake the producer's first.
      */
     public record Write(
-            PartitionId partition, Payload payload, int leaderEpoch, boolean resume, boolean acceptsUnknownProducer) {
+            PartitionId partition,
+            Payload payload,
+            int leaderEpoch,
+            boolean resume,
+            boolean acceptsUnknownProducer,
+            WriteCondition condition) {
         public Write(PartitionId partition, Payload payload, int leaderEpoch, boolean resume) {
-            this(partition, payload, leaderEpoch, resume, false);
+            this(partition, payload, leaderEpoch, resume, false, WriteCondition.NONE);
         }
     }
 
@@ -83,12 +93,15 @@ public final class ProduceApi {
             this(writes, acks, timeoutMs, sizeBytes, null);
         }
 
-        void validate() throws FailureException {
+        void validate(int featureLevel) throws FailureException {
             Failures.checkRange("the number of writes", writes.size(), 1, MAX_WRITES);
             if (transactionalId != null && acks != Acks.QUORUM) {
                 throw Failures.invalid(
                                 "a transaction needs acks=all, so that no failover loses a part of it; set acks to QUORUM")
                         .toException();
+            }
+            for (Write write : writes) {
+                write.condition().validate(acks, featureLevel);
             }
             if (timeoutMs < 0) {
                 throw Failures.invalid("timeout_ms is " + timeoutMs + "; use 0 for the default or a positive number")
@@ -110,6 +123,7 @@ public final class ProduceApi {
     private final ProducerIds producerIds;
     private final AccessControl accessControl;
     private final Quotas quotas;
+    private final KeyPartitioner partitioner;
 
     public ProduceApi(
             PartitionRouter router,
@@ -119,11 +133,18 @@ public final class ProduceApi {
             ByteBudget budget,
             MonotonicClock clock,
             AccessControl accessControl,
-            Quotas quotas) {
+            Quotas quotas,
+            Interception interception,
+            IntSupplier featureLevel) {
         this.accessControl = accessControl;
         this.quotas = quotas;
         this.producerIds = producerIds;
-        this.shared = new WritePath.Dependencies(router, validation, topics, budget, clock);
+        this.shared = new WritePath.Dependencies(router, validation, topics, budget, clock, interception, featureLevel);
+        this.partitioner = new KeyPartitioner(shared, accessControl);
+    }
+
+    public KeyPartitioner partitioner() {
+        return partitioner;
     }
 
     /** Allocates an id for an idempotent producer, which starts at epoch 0. */
@@ -151,7 +172,7 @@ public final class ProduceApi {
             Request request,
             @Nullable Forwarding<List<Integer>, ProduceOutcome.Appended> forwarding) {
         return accessControl.serve(context, access -> {
-            request.validate();
+            request.validate(shared.featureLevel().getAsInt());
             Quotas.Meter meter = quotas.meter(context, Quota.Direction.PRODUCE);
             long excessNanos = meter.delayNanos() - MAX_QUOTA_DELAY_NANOS;
             if (excessNanos > 0) {
@@ -161,16 +182,18 @@ public final class ProduceApi {
                         .toException();
             }
             WritePath path = new WritePath(shared, context, meter);
-            long deadlineNanos = path.deadlineNanos(context, request);
+            long deadlineNanos = path.deadlineNanos(request);
             if (!path.charge(request.sizeBytes())) {
                 throw WritePath.overBudget().toException();
             }
-            return path.createTopicsAndPrepare(access, request, deadlineNanos, true, forwarding)
+            AtomicReference<@Nullable Throwable> lost = new AtomicReference<>();
+            return path.prepareLater(access, request, true, true, forwarding, lost::set)
                     .thenCompose(prepared -> startAll(path, request.writes(), prepared))
                     .whenComplete((_, _) -> path.release(request.sizeBytes()))
-                    .thenCompose(results -> meter.awaitPaid(
-                                    (deadlineNanos - shared.clock().nanos()) / 2)
-                            .thenApply(_ -> results));
+                    .thenCompose(results -> lost.get() != null
+                            ? CompletableFuture.failedFuture(lost.get())
+                            : meter.awaitPaid((deadlineNanos - shared.clock().nanos()) / 2)
+                                    .thenApply(_ -> results));
         });
     }
 
@@ -185,6 +208,11 @@ public final class ProduceApi {
             path.start(prepared.get(i), pipeline, outcome::complete);
         }
         return Futures.all(results);
+    }
+
+    /** Whether every broker checks a {@link WriteCondition}. Once true, it stays true. */
+    public boolean supportsConditions() {
+        return shared.featureLevel().getAsInt() >= FeatureLevel.CONDITIONAL_APPEND;
     }
 
     /** Opens a pipelined session and asks the client for its first request. */

@@ -8,8 +8,8 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.api.intercept.InjectedError;
 import dev.balsa.broker.api.routing.Forwarding;
-import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.produce.ProduceOutcome;
@@ -88,7 +88,7 @@ public final class ProduceSession {
 
     private boolean flushScheduled;
     private boolean requested = true;
-    /** Whether a request that may be forwarded is incomplete. No other request or response may pass it. */
+    /** Whether a forwarded or intercepted request is incomplete. No other request or response may pass it. */
     private boolean exclusive;
 
     private boolean halfClosed;
@@ -107,7 +107,7 @@ public final class ProduceSession {
         this.path = path;
         this.accessControl = accessControl;
         this.meter = meter;
-        this.watch = new ProduceStreamWatch(accessControl, context, this::revoke);
+        this.watch = new ProduceStreamWatch(accessControl, context, failure -> lose(failure.toException()));
         this.context = context;
         this.stream = stream;
         this.client = client;
@@ -131,24 +131,24 @@ public final class ProduceSession {
             @Nullable Forwarding<List<Integer>, ProduceOutcome.Appended> forwarding)
             throws FailureException {
         Access access = accessControl.of(context);
-        request.validate();
+        request.validate(path.featureLevel());
         watch.onRequest(request.writes().stream().map(write -> write.partition().topic()));
-        long deadlineNanos = path.deadlineNanos(context, request);
+
         InFlight inFlight = new InFlight(correlationId, request, path.charge(request.sizeBytes()));
-        if (forwarding != null) {
+        if (forwarding != null || path.isIntercepted()) {
             serial.execute(() -> exclusive = true);
-            var _ = path.createTopicsAndPrepare(access, request, deadlineNanos, inFlight.charged, forwarding)
+            var _ = path.prepareLater(access, request, inFlight.charged, forwarding != null, forwarding, this::lose)
                     .thenAccept(prepared -> serial.execute(() -> admit(inFlight, request.writes(), prepared)))
                     .exceptionally(thrown -> {
                         release(inFlight);
-                        abort(Futures.cause(thrown));
+                        lose(Futures.cause(thrown));
                         return null;
                     });
             return;
         }
         try {
-            List<WriteValidation.Prepared> prepared =
-                    path.prepare(access, request, deadlineNanos, inFlight.charged, null);
+            List<WriteValidation.Prepared> prepared = path.prepare(
+                    access, request, InjectedError.NONE, path.deadlineNanos(request), inFlight.charged, null);
             serial.execute(() -> admit(inFlight, request.writes(), prepared));
         } catch (RuntimeException e) {
             release(inFlight);
@@ -295,10 +295,11 @@ public final class ProduceSession {
         }
     }
 
-    private void revoke(Failure failure) {
+    /** Fails the stream, unless it has ended already. */
+    private void lose(Throwable error) {
         serial.execute(() -> {
             if (!closed) {
-                fail(failure.toException());
+                fail(error);
             }
         });
     }

@@ -7,6 +7,8 @@ import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.Timeouts;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.api.intercept.InjectedError;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.produce.WriteValidation.Prepared;
 import dev.balsa.broker.api.routing.Forwarding;
@@ -26,6 +28,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,21 +42,33 @@ final class WritePath {
             WriteValidation validation,
             TopicAutoCreation topics,
             ByteBudget budget,
-            MonotonicClock clock) {}
+            MonotonicClock clock,
+            Interception interception,
+            IntSupplier featureLevel) {}
 
     private final Dependencies shared;
+    private final RequestContext context;
     private final ByteBudget.Share share;
     private final Quotas.Meter meter;
     private final TaskSequence sequence;
 
     WritePath(Dependencies shared, RequestContext context, Quotas.Meter meter) {
         this.shared = shared;
+        this.context = context;
         this.share = context.memory().produceShare();
         this.meter = meter;
         this.sequence = shared.validation().newSequence(context);
     }
 
-    long deadlineNanos(RequestContext context, ProduceApi.Request request) {
+    int featureLevel() {
+        return shared.featureLevel().getAsInt();
+    }
+
+    boolean isIntercepted() {
+        return shared.interception().isEnabled();
+    }
+
+    long deadlineNanos(ProduceApi.Request request) {
         long timeoutMs = request.timeoutMs() == 0 ? Timeouts.DEFAULT_MS : request.timeoutMs();
         return shared.clock().nanos() + context.timeoutNanos(timeoutMs);
     }
@@ -70,19 +86,41 @@ final class WritePath {
         return Failures.throttled("this broker has too many batches in flight; nothing was written, try again shortly");
     }
 
-    /** Like {@link #prepare}, but first creates the unknown topics of a charged request if that is enabled. */
-    CompletableFuture<List<Prepared>> createTopicsAndPrepare(
+    /**
+     * Like {@link #prepare}, but first shows the request to the interceptor, if there is one.
+     *
+     * @param createsTopics whether to create the unknown topics of a charged request, if that is enabled
+     * @param onLost ends the request if the interceptor discards its response
+     */
+    CompletableFuture<List<Prepared>> prepareLater(
             Access access,
             ProduceApi.Request request,
-            long deadlineNanos,
+            boolean isCharged,
+            boolean createsTopics,
+            @Nullable Forwarding<List<Integer>, ProduceOutcome.Appended> forwarding,
+            Consumer<Throwable> onLost) {
+        Function<InjectedError, CompletableFuture<List<Prepared>>> prepare = error -> createsTopics
+                ? createTopicsAndPrepare(access, request, error, isCharged, forwarding)
+                : Futures.of(() -> prepare(access, request, error, deadlineNanos(request), isCharged, forwarding));
+        // The broker that has forwarded these writes intercepts the whole request.
+        return !isIntercepted() || (forwarding == null && Interception.isForwarded(context))
+                ? prepare.apply(InjectedError.NONE)
+                : new InterceptedWrites(shared.interception(), context, request, onLost).prepare(prepare);
+    }
+
+    private CompletableFuture<List<Prepared>> createTopicsAndPrepare(
+            Access access,
+            ProduceApi.Request request,
+            InjectedError error,
             boolean isCharged,
             @Nullable Forwarding<List<Integer>, ProduceOutcome.Appended> forwarding) {
+        long deadlineNanos = deadlineNanos(request);
         List<String> names = request.writes().stream()
                 .map(write -> write.partition().topic())
                 .toList();
         return Futures.attempt(() -> shared.topics().ensure(access, isCharged ? creatable(access, names) : List.of()))
                 .thenApply(failures -> {
-                    List<Prepared> writes = prepare(access, request, deadlineNanos, isCharged, forwarding);
+                    List<Prepared> writes = prepare(access, request, error, deadlineNanos, isCharged, forwarding);
                     for (int i = 0; i < writes.size(); i++) {
                         Failure cause = failures.get(names.get(i));
                         if (cause != null) {
@@ -93,7 +131,7 @@ final class WritePath {
                 });
     }
 
-    private static List<String> creatable(Access access, List<String> names) {
+    static List<String> creatable(Access access, List<String> names) {
         return names.stream()
                 .distinct()
                 .filter(name -> access.allows(AclOperation.WRITE, Resource.topic(name)) && access.mayCreateTopic(name))
@@ -122,6 +160,7 @@ final class WritePath {
     List<Prepared> prepare(
             Access access,
             ProduceApi.Request request,
+            InjectedError error,
             long deadlineNanos,
             boolean isCharged,
             @Nullable Forwarding<List<Integer>, ProduceOutcome.Appended> forwarding) {
@@ -132,14 +171,22 @@ final class WritePath {
         List<Prepared> prepared = new ArrayList<>(request.writes().size());
         for (ProduceApi.Write write : request.writes()) {
             PartitionId partition = write.partition();
-            Target target = router.route(partition, request.denial(access, partition.topic()));
+            Failure denial = request.denial(access, partition.topic());
+            Target target = router.route(partition, denial == null ? error.of(partition.topic()) : denial);
             prepared.add(
                     switch (remote == null ? target : remote.firstTarget(partition, target)) {
                         case Target.Local(PartitionReplica replica)
                         when !isCharged -> WriteValidation.rejected(replica, overBudget(), deadlineNanos);
                         case Target.Local(PartitionReplica replica) ->
                             shared.validation()
-                                    .prepare(write, meter, replica, request.acks(), deadlineNanos, registration);
+                                    .prepare(
+                                            write,
+                                            meter,
+                                            shared.budget(),
+                                            replica,
+                                            request.acks(),
+                                            deadlineNanos,
+                                            registration);
                         case Target.Remote other ->
                             remote == null || !isCharged
                                     ? WriteValidation.misrouted(remote == null ? other.notLeader() : overBudget())

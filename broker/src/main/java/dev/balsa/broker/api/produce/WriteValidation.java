@@ -5,6 +5,7 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.api.memory.ByteBudget;
 import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.Failure;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Validates writes and hands them to their replicas in each caller's order. An uncompressed batch costs no more than
- * receiving it and is validated at once; a compressed one is validated on a pool. Thread-safe.
+ * receiving it and is validated at once; one that needs a codec, or is large, on a pool. Thread-safe.
  */
 public final class WriteValidation {
     /** A routed write that has not reached its replica yet. */
@@ -89,21 +90,28 @@ public final class WriteValidation {
     Prepared prepare(
             ProduceApi.Write write,
             Quotas.Meter meter,
+            ByteBudget budget,
             PartitionReplica replica,
             Acks acks,
             long deadlineNanos,
             @Nullable RequestRegistration registration) {
+        Failure otherTopic =
+                PartitionRouter.topicMismatch(replica, write.condition().topicId());
+        if (otherTopic != null) {
+            return rejected(replica, otherTopic, deadlineNanos);
+        }
         try {
             ProducePolicy policy = replica.producePolicy();
-            ByteBuffer bytes = write.payload().batch(policy.maxBatchBytes());
+            ByteBuffer bytes = write.payload().batch(policy.batchLimit());
             meter.charge(bytes.remaining());
             RecordBatch batch = BatchValidator.parse(bytes, policy);
-            if (!batch.isCompressed()) {
+            if (!BatchValidator.isExpensive(batch, policy)) {
                 return accepted(validator.validate(batch, policy), write, replica, acks, deadlineNanos, registration);
             }
             return new Prepared(
                     true,
-                    (pipeline, done) -> decompress(batch, policy, write, replica, acks, deadlineNanos, registration)
+                    (pipeline, done) -> validateOnPool(
+                                    batch, budget, policy, write, replica, acks, deadlineNanos, registration)
                             .action()
                             .accept(pipeline, done));
         } catch (FailureException e) {
@@ -111,8 +119,9 @@ public final class WriteValidation {
         }
     }
 
-    private Prepared decompress(
+    private Prepared validateOnPool(
             RecordBatch batch,
+            ByteBudget budget,
             ProducePolicy policy,
             ProduceApi.Write write,
             PartitionReplica replica,
@@ -123,10 +132,31 @@ public final class WriteValidation {
             return rejected(replica, ProducePath.throttled("the batch timed out before its validation"), deadlineNanos);
         }
         try {
-            return accepted(validator.validate(batch, policy), write, replica, acks, deadlineNanos, registration);
+            CheckedBatch checked = validator.validate(batch, policy);
+            Prepared accepted = accepted(checked, write, replica, acks, deadlineNanos, registration);
+            return checked.sizeBytes() > 2 * batch.sizeBytes()
+                    ? chargeGrowth(accepted, budget, checked.sizeBytes() - batch.sizeBytes())
+                    : accepted;
         } catch (FailureException | RuntimeException e) {
             return rejected(replica, Futures.failure(e), deadlineNanos);
         }
+    }
+
+    /**
+     * Charges a batch that recompression has made much larger than its request, until its outcome is known. It has a
+     * share of its own, since the request may fill that of its connection.
+     */
+    private static Prepared chargeGrowth(Prepared write, ByteBudget budget, int bytes) throws FailureException {
+        ByteBudget.Share share = new ByteBudget.Share();
+        if (!budget.tryAcquire(share, bytes)) {
+            throw WritePath.overBudget().toException();
+        }
+        return new Prepared(
+                false,
+                (pipeline, done) -> write.action().accept(pipeline, outcome -> {
+                    budget.release(share, bytes);
+                    done.accept(outcome);
+                }));
     }
 
     private Prepared accepted(
@@ -156,6 +186,7 @@ public final class WriteValidation {
                         pipeline,
                         write.resume(),
                         write.acceptsUnknownProducer(),
+                        write.condition().endOffset(),
                         registration == null ? null : registration.of(replica),
                         observed(write, batch, acks, done))));
     }

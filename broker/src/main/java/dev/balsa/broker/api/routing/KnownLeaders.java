@@ -7,12 +7,15 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.raft.RaftGroupId;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 
 /** Resolves partitions to leaders by joining the metadata image with the leadership table. */
 public final class KnownLeaders implements LeaderLookup {
@@ -68,8 +71,42 @@ public final class KnownLeaders implements LeaderLookup {
     }
 
     /** Whether this broker has a connection to the other. */
-    boolean isReachable(int brokerId) {
+    public boolean isReachable(int brokerId) {
         return isReachable.test(brokerId);
+    }
+
+    /**
+     * Whether the broker is unreachable and others are known to lead the coordinator partitions that it hosts. This
+     * holds seconds before its session expires. Always false without connections to a majority of the nodes, since this
+     * broker may then be the one that is cut off.
+     */
+    public boolean hasFailedOver(int brokerId) {
+        MetadataImage image = metadata.image();
+        Set<Integer> nodes = image.brokers().keySet();
+        return !isReachable(brokerId)
+                && nodes.stream().filter(this::isReachable).count() > nodes.size() / 2
+                && TopicName.INTERNAL.stream()
+                        .flatMap(name -> Stream.ofNullable(image.topic(name)))
+                        .flatMap(topic -> topic.partitions().stream())
+                        .filter(partition -> partition.brokers().contains(brokerId))
+                        .map(partition -> leader(partition.group()))
+                        .allMatch(leader -> leader.isKnown() && leader.leaderId() != brokerId);
+    }
+
+    /**
+     * Returns the brokers of the leader and of the replicas that keep up with it. A broker that this one cannot reach
+     * is left out, because a partition that has lost its majority has no leader to report it.
+     */
+    public List<Integer> inSync(PartitionImage partition) {
+        Leadership known = leaderships.leadership(partition.group());
+        int leaderId = leader(partition.group()).leaderId();
+        return Stream.concat(
+                        partition.currentBrokers().stream(), Stream.of(leaderId).filter(id -> id >= 0))
+                .distinct()
+                .filter(id -> id == leaderId
+                        || (isReachable(id)
+                                && (known == null || !known.outOfSync().contains(id))))
+                .toList();
     }
 
     /** A number that grows after every change of a group's known leader, other than by its broker's death. */

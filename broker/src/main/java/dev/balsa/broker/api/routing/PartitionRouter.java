@@ -85,6 +85,16 @@ public final class PartitionRouter {
         return denial == null ? route(partition) : new Target.Unavailable(denial);
     }
 
+    /** Returns the number of partitions of a user's topic in this broker's metadata. */
+    public int partitionCount(String topic) throws FailureException {
+        TopicName.checkForUsers(topic);
+        PartitionId beyond = new PartitionId(topic, Integer.MAX_VALUE);
+        if (lookup.find(beyond) instanceof LeaderLookup.Route.UnknownPartition(int count)) {
+            return count;
+        }
+        throw unknownTopic(beyond).toException();
+    }
+
     /** Returns the partition's Raft group, which differs if its topic is deleted and created again. */
     public Optional<RaftGroupId> group(PartitionId partition) {
         return lookup.find(partition) instanceof LeaderLookup.Route.Known known
@@ -99,6 +109,17 @@ public final class PartitionRouter {
             case Target.Remote remote -> throw new RedirectException(remote.notLeader());
             case Target.Unavailable(Failure failure) -> throw failure.toException();
         };
+    }
+
+    /**
+     * Returns this broker's replica of a user's partition, whatever its role. Null if it has none, or only one of a
+     * deleted topic or of a group that does not list it.
+     */
+    public @Nullable PartitionReplica localMember(PartitionId partition) {
+        PartitionReplica replica = TopicName.isInternal(partition.topic()) ? null : replicas.find(partition);
+        return replica != null && replica.isMember() && group(partition).equals(Optional.of(replica.group()))
+                ? replica
+                : null;
     }
 
     /**

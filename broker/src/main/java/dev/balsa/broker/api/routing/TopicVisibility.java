@@ -1,6 +1,7 @@
 package dev.balsa.broker.api.routing;
 
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +39,11 @@ public final class TopicVisibility {
     /** Completes with true once this broker knows the topic and its leaders, or with false after a short timeout. */
     public CompletableFuture<Boolean> awaitTopic(String name) {
         return await(() -> hasLeaders(metadata.image().topic(name)), PROPAGATION_WAIT_NANOS);
+    }
+
+    /** Completes with true once the broker is known to lead the partition, or with false after a short timeout. */
+    public CompletableFuture<Boolean> awaitLeader(PartitionImage partition, int brokerId) {
+        return await(() -> leaders.leader(partition.group()).leaderId() == brokerId, PROPAGATION_WAIT_NANOS);
     }
 
     private boolean hasLeaders(@Nullable TopicImage topic) {

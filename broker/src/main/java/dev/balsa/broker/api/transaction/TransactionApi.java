@@ -5,6 +5,8 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.routing.CoordinatorLocation;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
@@ -13,6 +15,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.coordinator.transaction.TransactionalId;
 import dev.balsa.broker.coordinator.transaction.TransactionsState;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -30,6 +33,7 @@ import dev.balsa.proto.v1.TransactionState;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -39,6 +43,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 
 /**
  * Transactions, served by the coordinator of their transactional id. Methods that name an id fail with {@code
@@ -59,7 +64,9 @@ public final class TransactionApi {
     private final TransactionPeers peers;
     private final Executor executor;
     private final MonotonicClock clock;
+    private final InstantSource wallClock;
     private final AccessControl accessControl;
+    private final Interception interception;
 
     /** @param executor runs work that may take too long for an event loop */
     public TransactionApi(
@@ -68,13 +75,17 @@ public final class TransactionApi {
             TransactionPeers peers,
             Executor executor,
             MonotonicClock clock,
-            AccessControl accessControl) {
+            InstantSource wallClock,
+            AccessControl accessControl,
+            Interception interception) {
+        this.interception = interception;
         this.accessControl = accessControl;
         this.router = router;
         this.metadata = metadata;
         this.peers = peers;
         this.executor = executor;
         this.clock = clock;
+        this.wallClock = wallClock;
     }
 
     /** Finds the id's coordinator. Any broker serves this request. */
@@ -133,10 +144,19 @@ public final class TransactionApi {
 
     /** Commits or aborts, and names the next transaction. Completes before the markers are written. */
     public CompletableFuture<ProducerEpoch> end(RequestContext context, TransactionRequest.End end) {
-        return accessControl.serve(context, access -> {
+        return ending(context, end.transactionalId(), access -> {
             access.require(AclOperation.WRITE, Resource.transactionalId(end.transactionalId()));
             return router.submit(end, deadlineNanos(context)).thenApply(TransactionApi::next);
         });
+    }
+
+    private <T> CompletableFuture<T> ending(
+            RequestContext context, String transactionalId, AccessControl.Handler<T> handler) {
+        return interception.isEnabled()
+                ? interception
+                        .begin(context, Operation.END_TRANSACTION, "", transactionalId)
+                        .around(() -> accessControl.serve(context, handler), _ -> List.of())
+                : accessControl.serve(context, handler);
     }
 
     /** Aborts the id's open transaction as a timeout would, and returns whether there was one. */
@@ -153,7 +173,7 @@ public final class TransactionApi {
      * transaction. A failed attempt aborts it, so that it does not hold up readers.
      */
     public CompletableFuture<TransactionReply.Written> write(RequestContext context, TransactionWrite write) {
-        return accessControl.serve(context, access -> {
+        return ending(context, write.transactionalId(), access -> {
             access.require(AclOperation.WRITE, Resource.transactionalId(write.transactionalId()));
             for (PartitionId partition : write.partitions()) {
                 access.require(AclOperation.WRITE, Resource.topic(partition.topic()));
@@ -194,7 +214,9 @@ public final class TransactionApi {
         return accessControl.serve(context, access -> list(access, request));
     }
 
-    private CompletableFuture<ListTransactionsResponse> list(Access access, ListTransactionsRequest query) {
+    private CompletableFuture<ListTransactionsResponse> list(Access access, ListTransactionsRequest query)
+            throws FailureException {
+        Predicate<TransactionDescription> filter = TransactionDescriptions.filter(query, wallClock.millis());
         boolean localOnly = query.getNoForward();
         RequestContext context = access.context();
         long timeoutNanos = context.timeoutNanos();
@@ -203,7 +225,7 @@ public final class TransactionApi {
         List<CompletableFuture<ListTransactionsResponse>> pages = new ArrayList<>();
         for (int partition : local) {
             pages.add(router.onReplica(partition, coordinator -> coordinator.read(clock.nanos() + timeoutNanos))
-                    .thenApplyAsync(state -> page(access, partition, state, query), executor));
+                    .thenApplyAsync(state -> page(access, partition, state, query, filter), executor));
         }
         if (!localOnly) {
             router.remoteLeaders().forEach(leader -> pages.add(peers.list(context, leader, query, timeoutNanos)));
@@ -212,13 +234,27 @@ public final class TransactionApi {
         return Futures.all(pages).thenApply(TransactionApi::merge).thenCompose(page -> {
             int missing = partitions - page.getCoveredPartitionsCount();
             return missing <= 0
-                    ? CompletableFuture.completedFuture(page)
+                    ? CompletableFuture.completedFuture(localOnly ? page : filtered(page, filter))
                     : Futures.failed(Failures.noLeader(missing + " transaction coordinators are unreachable"));
         });
     }
 
+    /** During an upgrade, other brokers may not know every filter. */
+    private static ListTransactionsResponse filtered(
+            ListTransactionsResponse page, Predicate<TransactionDescription> filter) {
+        return page.toBuilder()
+                .clearTransactions()
+                .addAllTransactions(
+                        page.getTransactionsList().stream().filter(filter).toList())
+                .build();
+    }
+
     private ListTransactionsResponse page(
-            Access access, int partition, TransactionsState state, ListTransactionsRequest query) {
+            Access access,
+            int partition,
+            TransactionsState state,
+            ListTransactionsRequest query,
+            Predicate<TransactionDescription> filter) {
         ListTransactionsResponse.Builder page =
                 ListTransactionsResponse.newBuilder().addCoveredPartitions(partition);
         Set<TransactionState> states = Set.copyOf(query.getStatesList());
@@ -226,15 +262,16 @@ public final class TransactionApi {
         for (TransactionalId id : needsIdle
                 ? state.ids().valuesAfter(query.getStartAfter())
                 : state.ids().resident()) {
+            TransactionDescription summary = TransactionDescriptions.summary(id, router.brokerId());
             if (CachedTable.NAME_ORDER.compare(id.name(), query.getStartAfter()) > 0
-                    && (states.isEmpty() || states.contains(TransactionDescriptions.state(id)))
-                    && access.allows(AclOperation.DESCRIBE, Resource.transactionalId(id.name()))) {
+                    && access.allows(AclOperation.DESCRIBE, Resource.transactionalId(id.name()))
+                    && filter.test(summary)) {
                 if (page.getTransactionsCount() == PAGE_SIZE) {
                     return page.setNextStartAfter(
                                     page.getTransactions(PAGE_SIZE - 1).getTransactionalId())
                             .build();
                 }
-                page.addTransactions(TransactionDescriptions.summary(id, router.brokerId()));
+                page.addTransactions(summary);
             }
         }
         return page.build();

@@ -3,14 +3,20 @@ package dev.balsa.broker.api.transaction;
 import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.coordinator.transaction.TransactionalId;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.NamePattern;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.proto.v1.ListTransactionsRequest;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TransactionDescription;
 import dev.balsa.proto.v1.TransactionState;
 import dev.balsa.raft.RaftGroupId;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Describes a transactional id to operators. */
@@ -34,6 +40,27 @@ final class TransactionDescriptions {
         return ended.outcome() == TransactionalId.Outcome.COMMITTED
                 ? TransactionState.TRANSACTION_STATE_COMPLETE_COMMIT
                 : TransactionState.TRANSACTION_STATE_COMPLETE_ABORT;
+    }
+
+    /** @throws FailureException {@code INVALID_PATTERN} */
+    static Predicate<TransactionDescription> filter(ListTransactionsRequest query, long nowMs) throws FailureException {
+        Set<TransactionState> states = Set.copyOf(query.getStatesList());
+        Set<Long> producerIds = new HashSet<>(query.getProducerIdsList());
+        Predicate<String> pattern = query.getIdPattern().isEmpty()
+                ? _ -> true
+                : NamePattern.compile("transactional id", query.getIdPattern());
+        return id -> (states.isEmpty() || states.contains(id.getState()))
+                && (producerIds.isEmpty() || producerIds.contains(id.getProducerId()))
+                && (!query.hasOlderThanMs() || nowMs - sinceMs(id) > query.getOlderThanMs())
+                && pattern.test(id.getTransactionalId());
+    }
+
+    /** Kafka dates an id without a transaction at -1. The start of an ended transaction is not stored. */
+    private static long sinceMs(TransactionDescription id) {
+        if (id.getState() == TransactionState.TRANSACTION_STATE_EMPTY) {
+            return -1;
+        }
+        return id.hasStartedAtMs() ? id.getStartedAtMs() : id.getUpdatedAtMs();
     }
 
     /** Omits the participants. */

@@ -33,6 +33,10 @@ public interface TransactionPeers {
     CompletableFuture<UnfinishedTransactions.Found> findUnfinished(
             int brokerId, Set<Long> producerIds, long timeoutNanos);
 
+    /** Calls {@link UnfinishedTransactions#abortLocally} on another broker. */
+    CompletableFuture<Boolean> abortUnfinished(
+            int brokerId, String transactionalId, long transactionNumber, long timeoutNanos);
+
     /** Lists the transactional ids that another broker coordinates. */
     CompletableFuture<ListTransactionsResponse> list(
             RequestContext client, int brokerId, ListTransactionsRequest query, long timeoutNanos);

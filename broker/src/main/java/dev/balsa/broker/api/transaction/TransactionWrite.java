@@ -27,9 +27,17 @@ public record TransactionWrite(
         CompletableFuture<?> commitOffsets(TransactionIdentity transaction);
     }
 
-    void validate() throws FailureException {
+    void validatePartitions() throws FailureException {
         Failures.checkRange("the number of writes", partitions.size(), 0, MAX_WRITES);
         Failures.checkDistinct(partitions);
+    }
+
+    /** Leaves partitions that the broker chose to the attempt, since an earlier one may have committed to others. */
+    void validate() throws FailureException {
+        Failures.checkRange("the number of writes", id.partitionCounts().size(), 0, MAX_WRITES);
+        if (id.partitionCounts().isEmpty()) {
+            validatePartitions();
+        }
         if (id.sequence() < 1) {
             throw Failures.invalid("the sequence is " + id.sequence()
                             + "; number the requests of a transactional id 1, 2, 3, and keep the number for retries")

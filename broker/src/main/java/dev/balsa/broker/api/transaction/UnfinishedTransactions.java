@@ -2,13 +2,18 @@ package dev.balsa.broker.api.transaction;
 
 import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.coordinator.transaction.TransactionReply;
+import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.coordinator.transaction.TransactionalId;
 import dev.balsa.broker.coordinator.transaction.TransactionsState;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionMarker;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -19,7 +24,7 @@ public final class UnfinishedTransactions {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** A transaction that is open or has a pending marker. */
-    public record Unfinished(ProducerEpoch producer, long transactionNumber) {}
+    public record Unfinished(String transactionalId, ProducerEpoch producer, long transactionNumber) {}
 
     /** @param coveredPartitions the partitions of the transactions topic that were read */
     public record Found(List<Unfinished> transactions, List<Integer> coveredPartitions) {}
@@ -59,16 +64,44 @@ public final class UnfinishedTransactions {
                 .toList());
     }
 
+    /** Has the coordinator abort the transaction. Completes with false if it has ended, with either outcome. */
+    CompletableFuture<Boolean> abort(Unfinished transaction) {
+        String name = transaction.transactionalId();
+        long number = transaction.transactionNumber();
+        return router.find(name)
+                .thenApply(coordinator -> coordinator.leader().leaderId())
+                .thenCompose(leaderId -> leaderId == router.brokerId()
+                        ? abortLocally(name, number)
+                        : peers.abortUnfinished(leaderId, name, number, TIMEOUT_NANOS))
+                .exceptionallyCompose(thrown -> {
+                    // A hint to the coordinator would redirect a request that is meant for a partition's leader.
+                    Failure failure = Futures.failure(thrown);
+                    return Futures.failed(
+                            failure.reason() == ErrorReason.NOT_COORDINATOR
+                                    ? Failures.noLeader("the transaction's coordinator has changed")
+                                    : failure);
+                });
+    }
+
+    /** Like {@link #abort}, if this broker is the coordinator. */
+    public CompletableFuture<Boolean> abortLocally(String transactionalId, long transactionNumber) {
+        var abort = new TransactionRequest.Abort(transactionalId, OptionalLong.of(transactionNumber));
+        return router.submit(abort, clock.nanos() + TIMEOUT_NANOS)
+                .thenApply(reply -> ((TransactionReply.Done) reply).hasChanged());
+    }
+
     private static List<Unfinished> scan(TransactionsState state, Set<Long> producerIds) {
         List<Unfinished> found = new ArrayList<>();
         for (TransactionalId id : state.ids().resident()) {
             if (id.open() != null) {
-                found.add(new Unfinished(id.producer(), id.transactionNumber()));
+                found.add(new Unfinished(id.name(), id.producer(), id.transactionNumber()));
             }
             for (TransactionalId.PendingMarker pending : id.markers()) {
                 TransactionMarker marker = pending.marker();
                 found.add(new Unfinished(
-                        new ProducerEpoch(marker.producerId(), marker.producerEpoch()), marker.transactionNumber()));
+                        id.name(),
+                        new ProducerEpoch(marker.producerId(), marker.producerEpoch()),
+                        marker.transactionNumber()));
             }
         }
         found.removeIf(

@@ -5,6 +5,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionCoordinator;
 import dev.balsa.broker.coordinator.transaction.TransactionReply;
 import dev.balsa.broker.coordinator.transaction.TransactionRequest;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.common.error.ErrorReason;
@@ -40,6 +41,11 @@ final class WriteAttempt {
     }
 
     CompletableFuture<TransactionReply.Written> run() {
+        try {
+            write.validatePartitions();
+        } catch (FailureException e) {
+            return end(null, e.failure());
+        }
         CompletableFuture<?> offsets = write.content().commitOffsets(transaction);
         CompletableFuture<List<Long>> records = write.content().produce(transaction);
         return CompletableFuture.allOf(offsets, records)

@@ -6,6 +6,7 @@ import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogDirectory;
+import dev.balsa.log.PartitionLog;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
@@ -205,6 +206,7 @@ public final class BrokerInspector {
                 status.configuration().voters().size(),
                 status.role() == Role.LEADER && sources.inactiveCoordinator().test(group.id()),
                 group.haltReason(),
-                progress);
+                progress,
+                group.log() instanceof PartitionLog log ? log.sizeBytes() : BrokerReport.UNKNOWN);
     }
 }

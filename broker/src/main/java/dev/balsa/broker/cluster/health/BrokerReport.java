@@ -62,6 +62,7 @@ public record BrokerReport(
      * @param haltReason null unless the replica has halted
      * @param progress on a leader, all replicas including itself; empty on followers and on releases that do not report
      *     progress
+     * @param sizeBytes of its segments and compacted files; {@link #UNKNOWN} on releases that do not report it
      */
     public record Replica(
             boolean leader,
@@ -73,7 +74,8 @@ public record BrokerReport(
             int voters,
             boolean waiting,
             @Nullable String haltReason,
-            List<Progress> progress) {}
+            List<Progress> progress,
+            long sizeBytes) {}
 
     /**
      * A leader's view of one replica.
@@ -90,4 +92,12 @@ public record BrokerReport(
             boolean caughtUp,
             long matchIndex,
             long lastContactMs) {}
+
+    long sizeBytes() {
+        return replicas.values().stream()
+                .mapToLong(Replica::sizeBytes)
+                .filter(bytes -> bytes != UNKNOWN)
+                .reduce(Long::sum)
+                .orElse(UNKNOWN);
+    }
 }

@@ -7,6 +7,7 @@ import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -150,7 +151,18 @@ record ClusterEvidence(
                         .toList(),
                 partitions,
                 problems.toList(),
-                ProblemList.warnings(reports.values()));
+                Stream.concat(ProblemList.warnings(reports.values()).stream(), differingDefaults())
+                        .toList());
+    }
+
+    private Stream<ClusterHealth.Problem> differingDefaults() {
+        return TopicDefaults.of(image).conflicts().stream()
+                .map(
+                        conflict -> new ClusterHealth.Problem(
+                                Kind.DEFAULTS_DIFFER,
+                                UNKNOWN,
+                                conflict
+                                        + ", so topics keep whatever any of these values keeps; use one value in all configuration files, or set it with `balsa config alter`"));
     }
 
     private ClusterHealth.Broker broker(
@@ -175,7 +187,8 @@ record ClusterEvidence(
                 (int) leaders,
                 replicas.size(),
                 report == null ? BrokerReport.Disk.NOT_REPORTED : report.disk(),
-                report == null ? List.of() : report.conditions().limits());
+                report == null ? List.of() : report.conditions().limits(),
+                report == null ? UNKNOWN : report.sizeBytes());
     }
 
     private static Stream<PartitionHealth.Replica> replicasOn(BrokerRegistration broker, PartitionHealth partition) {

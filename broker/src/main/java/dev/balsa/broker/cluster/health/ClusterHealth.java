@@ -32,6 +32,7 @@ public record ClusterHealth(
      * @param leaders the number of partitions that it leads
      * @param replicas the number of partitions with a replica on it
      * @param limits empty if it did not respond
+     * @param sizeBytes of all its replicas, or {@link BrokerReport#UNKNOWN}
      */
     public record Broker(
             BrokerRegistration registration,
@@ -41,7 +42,8 @@ public record ClusterHealth(
             int leaders,
             int replicas,
             BrokerReport.Disk disk,
-            List<LimitUsage> limits) {}
+            List<LimitUsage> limits,
+            long sizeBytes) {}
 
     /**
      * One cause of an unhealthy cluster, or one warning.
@@ -66,6 +68,7 @@ public record ClusterHealth(
         CLOCK_SKEW,
         CLOCK_JUMP,
         RETENTION_PAUSED,
+        DEFAULTS_DIFFER,
         LEADERLESS,
         COORDINATOR_UNAVAILABLE,
         UNDER_REPLICATED,

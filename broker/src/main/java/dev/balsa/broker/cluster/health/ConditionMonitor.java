@@ -2,6 +2,7 @@ package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.log.CorruptRange;
 import dev.balsa.log.LogDirectory;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -53,6 +54,8 @@ public final class ConditionMonitor {
     private long probeDueMs;
     private long pollDueMs;
     private long fullDirectories;
+    private List<CorruptRange> corruption = List.of();
+    private boolean isProbeLate;
     private volatile OptionalLong diskFullInMs = OptionalLong.empty();
     private volatile String slowness = "";
 
@@ -84,7 +87,17 @@ public final class ConditionMonitor {
                 .toList();
     }
 
-    /** Call it every 50 ms. */
+    /** Whether no stall or disk problem needs the full rate of ticks. */
+    public boolean isIdle() {
+        return !isProbeLate && !detector.hasRecentStalls() && fullDirectories == 0 && corruption.isEmpty();
+    }
+
+    /** Announces that the next tick comes this much later than usual, which is no stall. */
+    public void deferTick(long delayMs) {
+        probeDueMs += delayMs;
+    }
+
+    /** Call it every 50 ms, or as announced by {@link #deferTick}. */
     public void tick() {
         long nowMs = nowMs();
         long full = sources.directories().stream()
@@ -94,6 +107,7 @@ public final class ConditionMonitor {
             fullDirectories = full;
             sources.wakeReplicas().run();
         }
+        isProbeLate = probe != null && !probe.isDone();
         if (probe != null && probe.isDone()) {
             // Counts from when the probe was due, so that a stall of this thread is seen too.
             detector.onProbe(nowMs, nowMs - probeDueMs);
@@ -105,12 +119,23 @@ public final class ConditionMonitor {
         if (nowMs >= pollDueMs) {
             pollDueMs = nowMs + POLL_INTERVAL_MS;
             checkSpeed(nowMs);
+            checkCorruption();
             forecasts.forEach((directory, forecast) ->
                     forecast.add(nowMs, directory.space().availableBytes()));
             diskFullInMs = forecasts.values().stream()
                     .flatMapToLong(forecast -> forecast.fullInMs().stream())
                     .min();
             limits().forEach(usage -> log(usage, nowMs));
+        }
+    }
+
+    private void checkCorruption() {
+        List<CorruptRange> found = sources.directories().stream()
+                .flatMap(directory -> directory.corruption().stream())
+                .toList();
+        if (!found.equals(corruption)) {
+            corruption = found;
+            sources.wakeReplicas().run();
         }
     }
 

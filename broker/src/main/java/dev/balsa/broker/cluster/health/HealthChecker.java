@@ -73,11 +73,11 @@ public final class HealthChecker {
     }
 
     /** Checks the partitions of one topic; fails with {@link ErrorReason#UNKNOWN_TOPIC} if it does not exist. */
-    public CompletableFuture<List<PartitionHealth>> checkTopic(String topic) {
+    public CompletableFuture<TopicHealth> checkTopic(String topic) {
         return collect(topic).thenCompose(evidence -> {
             List<PartitionHealth> partitions = evidence.topic(topic);
             if (!partitions.isEmpty()) {
-                return CompletableFuture.completedFuture(partitions);
+                return CompletableFuture.completedFuture(new TopicHealth(evidence.image(), partitions));
             }
             return evidence.isImageStale()
                     ? failed(ErrorReason.NO_LEADER, "this broker is behind the metadata log; retry on another one")

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** Derives the {@link PartitionHealth} of one Raft group from the brokers' reports. */
 final class PartitionEvidence {
     private static final BrokerReport.Replica NONE =
-            new BrokerReport.Replica(false, 0, UNKNOWN, UNKNOWN, UNKNOWN, false, 0, false, null, List.of());
+            new BrokerReport.Replica(false, 0, UNKNOWN, UNKNOWN, UNKNOWN, false, 0, false, null, List.of(), UNKNOWN);
     private static final Comparator<BrokerReport.Replica> MOST_RECENT = Comparator.comparingInt(
                     BrokerReport.Replica::term)
             .thenComparing(BrokerReport.Replica::leader)
@@ -159,7 +159,8 @@ final class PartitionEvidence {
                 isMatchKnown ? seen.matchIndex() : UNKNOWN,
                 isMatchKnown ? Math.max(0, newest.commitIndex() - seen.matchIndex()) : UNKNOWN,
                 seen.lastContactMs(),
-                hosted(id.brokerId()).haltReason());
+                hosted(id.brokerId()).haltReason(),
+                hosted(id.brokerId()).sizeBytes());
     }
 
     private State state(Progress seen) {

@@ -77,7 +77,13 @@ public record PartitionHealth(
             long matchIndex,
             long lagEntries,
             long lastContactMs,
-            @Nullable String haltReason) {}
+            @Nullable String haltReason,
+            long sizeBytes) {}
+
+    /** Returns the size of the largest replica that reported one. */
+    public long sizeBytes() {
+        return replicas.stream().mapToLong(Replica::sizeBytes).max().orElse(BrokerReport.UNKNOWN);
+    }
 
     public boolean hasLeader() {
         return leaderId != BrokerReport.UNKNOWN;

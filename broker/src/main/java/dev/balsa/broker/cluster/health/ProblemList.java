@@ -4,8 +4,10 @@ import dev.balsa.broker.cluster.health.ClusterHealth.Kind;
 import dev.balsa.broker.cluster.health.ClusterHealth.Problem;
 import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
 import dev.balsa.broker.cluster.health.PartitionHealth.State;
+import dev.balsa.broker.controller.MetadataGroup;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.StoreHealth;
@@ -68,7 +70,8 @@ final class ProblemList {
                     Kind.DISK_FULL,
                     id,
                     subject + " is full and rejects records; " + Limit.DISK.remedy() + ", until " + RESERVE_MIB * 3 / 2
-                            + " MiB are free. Below " + RESERVE_MIB / 4 + " MiB, groups and transactions stop too");
+                            + " MiB are free, plus three times the largest batch above 8 MiB of the last 10 minutes."
+                            + " Below " + RESERVE_MIB / 4 + " MiB, groups and transactions stop too");
         }
         if (disk.state().equals(StoreHealth.FAILED.name())) {
             add(
@@ -201,6 +204,8 @@ final class ProblemList {
 
     private static String names(List<PartitionId> partitions) {
         String named = partitions.stream()
+                .sorted(Comparator.comparing(
+                        id -> TopicName.isInternal(id.topic()) || id.topic().equals(MetadataGroup.TOPIC)))
                 .limit(MAX_NAMED_PARTITIONS)
                 .map(id -> id.topic() + "-" + id.partition())
                 .collect(Collectors.joining(", "));

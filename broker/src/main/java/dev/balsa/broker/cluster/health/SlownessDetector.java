@@ -30,6 +30,10 @@ final class SlownessDetector {
         }
     }
 
+    boolean hasRecentStalls() {
+        return !stalls.isEmpty();
+    }
+
     /** Returns the cause of the slowness and its remedy, or an empty string. */
     String update(long nowMs, boolean hasSlowSyncs) {
         stalls.removeIf(stall -> nowMs - stall.endMs() > WINDOW_MS);

@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -34,27 +35,38 @@ public final class ClusterRecovery {
     /** Keeps one call within the controller's queue and the size limit of a request. */
     private static final int MAX_GROUPS_PER_STEP = 500;
 
+    /** Exceeds the time between two probes of a running broker to a controller that does not respond. */
+    private static final long DISCOVERY_NANOS = TimeUnit.SECONDS.toNanos(6);
+
     private final ReplicaId self;
     private final Supplier<Set<Integer>> brokerIds;
     private final RecoveryPeers peers;
     private final MetadataSource metadata;
     private final Controller controller;
+    private final BooleanSupplier isRegistered;
     private final MonotonicClock clock;
+    private final long startNanos;
 
-    /** @param brokerIds the brokers whose peer address is known */
+    /**
+     * @param brokerIds the brokers whose peer address is known
+     * @param isRegistered whether this broker has caught up with an active controller since it started
+     */
     public ClusterRecovery(
             ReplicaId self,
             Supplier<Set<Integer>> brokerIds,
             RecoveryPeers peers,
             MetadataSource metadata,
             Controller controller,
+            BooleanSupplier isRegistered,
             MonotonicClock clock) {
         this.self = self;
         this.brokerIds = brokerIds;
         this.peers = peers;
         this.metadata = metadata;
         this.controller = controller;
+        this.isRegistered = isRegistered;
         this.clock = clock;
+        this.startNanos = clock.nanos();
     }
 
     /**
@@ -63,6 +75,7 @@ public final class ClusterRecovery {
      * @param declaredLost ids of the brokers whose data the operator abandons; must cover all unreachable brokers
      */
     public CompletableFuture<RecoveryOutcome> recover(boolean execute, Set<Integer> declaredLost) {
+        boolean knowsBrokers = isRegistered.getAsBoolean() || clock.nanos() - startNanos >= DISCOVERY_NANOS;
         SortedSet<Integer> ids = new TreeSet<>(brokerIds.get());
         ids.add(self.brokerId());
         MetadataImage earlier = metadata.image();
@@ -74,6 +87,7 @@ public final class ClusterRecovery {
                                 .flatMap(inspection -> inspection.resultNow().stream())
                                 .toList(),
                         earlier,
+                        knowsBrokers,
                         execute,
                         declaredLost);
             } catch (FailureException e) {
@@ -82,9 +96,16 @@ public final class ClusterRecovery {
         });
     }
 
-    /** @param earlier this broker's metadata before the inspections */
+    /**
+     * @param earlier this broker's metadata before the inspections
+     * @param knowsBrokers false if brokers that joined while this one was down may not have contacted it yet
+     */
     private CompletableFuture<RecoveryOutcome> recover(
-            List<BrokerInspection> inspections, MetadataImage earlier, boolean execute, Set<Integer> declaredLost)
+            List<BrokerInspection> inspections,
+            MetadataImage earlier,
+            boolean knowsBrokers,
+            boolean execute,
+            Set<Integer> declaredLost)
             throws FailureException {
         // Read before the image: an active controller has applied every earlier entry, so the plan misses no partition.
         boolean isController = controller.leadingTerm() != 0;
@@ -98,6 +119,13 @@ public final class ClusterRecovery {
             return CompletableFuture.completedFuture(new RecoveryOutcome.Redirect(coordinator.brokerId()));
         }
         List<LostGroup> groups = planner.lostGroups();
+        if (!knowsBrokers && !groups.isEmpty() && !planner.fenced().containsAll(planner.lostDirectories())) {
+            throw Failure.of(
+                            ErrorReason.NO_LEADER,
+                            "broker " + self.brokerId() + " has just started, and waits for running brokers that may"
+                                    + " have newer data; retry in a few seconds")
+                    .toException();
+        }
         boolean complete = groups.isEmpty();
         List<? extends CompletableFuture<?>> calls = List.of();
         if (execute) {

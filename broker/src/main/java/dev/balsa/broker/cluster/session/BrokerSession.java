@@ -3,8 +3,10 @@ package dev.balsa.broker.cluster.session;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -40,6 +42,7 @@ public final class BrokerSession {
     private boolean rejected;
     private boolean unreachable;
     private long failedRegistrations;
+    private boolean hasCheckedDefaults;
 
     private volatile boolean registered;
     private volatile long requiredVersion = Long.MAX_VALUE;
@@ -83,6 +86,11 @@ public final class BrokerSession {
         return registered && !unreachable;
     }
 
+    /** The time for which a registered broker needs no {@link #tick}; negative if a heartbeat is overdue. */
+    public synchronized long sleepNanos() {
+        return callInFlight ? settings.heartbeatNanos() : dueNanos - clock.nanos();
+    }
+
     /** Sends a registration or heartbeat if one is due. */
     public void tick() {
         synchronized (this) {
@@ -90,9 +98,13 @@ public final class BrokerSession {
                 return;
             }
             callInFlight = true;
+            if (!hasCheckedDefaults && isReady()) {
+                hasCheckedDefaults = true;
+                warnOfUnregisteredDefaults();
+            }
         }
         if (registered && isRegisteredElsewhere()) {
-            LOG.warn("The metadata lists other addresses for broker {}; registering again", brokerId);
+            LOG.warn("The metadata lists other addresses or options for broker {}; registering again", brokerId);
             registered = false;
         }
         if (registered && !mayAwaitLostEntry()) {
@@ -102,13 +114,28 @@ public final class BrokerSession {
         }
     }
 
+    /** Health cannot report this, because it reads the registrations. */
+    private void warnOfUnregisteredDefaults() {
+        MetadataImage image = metadata.image();
+        if (image.featureLevel() < FeatureLevel.KAFKA_ADMINISTRATION
+                && !TopicDefaults.of(image, brokerId, registration.get().topicDefaults())
+                        .conflicts()
+                        .isEmpty()) {
+            LOG.warn(
+                    "The configured defaults for retention and compaction apply only in part until you run `balsa cluster features --upgrade`");
+        }
+    }
+
     /** A forced recovery may have discarded the entries up to the registration before this broker applied them. */
     private boolean mayAwaitLostEntry() {
         MetadataImage image = metadata.image();
         return image.version() < requiredVersion && image.fenced().size() != fencedAtRegistration;
     }
 
-    /** A delayed request of an earlier run can replace the registration, and clients then cannot find this broker. */
+    /**
+     * A delayed request of an earlier run can replace the registration, and clients then cannot find this broker. A
+     * higher feature level stores more of it.
+     */
     private boolean isRegisteredElsewhere() {
         MetadataImage image = metadata.image();
         BrokerRegistration listed = image.broker(brokerId);
@@ -117,7 +144,9 @@ public final class BrokerSession {
                 && listed != null
                 && !(listed.endpoint().equals(self.endpoint())
                         && listed.peerEndpoint().equals(self.peerEndpoint())
-                        && listed.kafkaEndpoint().equals(self.kafkaEndpoint()));
+                        && listed.kafkaEndpoint().equals(self.kafkaEndpoint())
+                        && listed.topicDefaults()
+                                .equals(self.storedAt(image.featureLevel()).topicDefaults()));
     }
 
     private void register() {

@@ -51,6 +51,11 @@ public final class MetadataBarrier {
         return next;
     }
 
+    /** Whether no caller is waiting. Call it from the thread that calls {@link #tick}. */
+    public synchronized boolean isIdle() {
+        return round == null && next == null;
+    }
+
     /** Whether callers have been failing for longer than a controller election takes. */
     public boolean isBlocked() {
         return isBlocked;

@@ -132,6 +132,11 @@ final class MarkerDelivery {
         }
     }
 
+    /** Whether the committed state has no pending marker. */
+    boolean isIdle() {
+        return byName.isEmpty();
+    }
+
     /** Retries failed attempts. */
     void tick(long nowNanos) {
         if (!failed.isEmpty() && nowNanos - retriedNanos >= RETRY_NANOS) {

@@ -88,7 +88,10 @@ final class TransactionCodec {
     }
 
     private static StoredWriteRequest.Builder message(WriteRequestId request) {
-        return StoredWriteRequest.newBuilder().setSequence(request.sequence()).setDigest(request.digest());
+        return StoredWriteRequest.newBuilder()
+                .setSequence(request.sequence())
+                .setDigest(request.digest())
+                .addAllPartitionCounts(request.partitionCounts());
     }
 
     private static StoredOutcome message(Outcome outcome) {
@@ -151,7 +154,8 @@ final class TransactionCodec {
     }
 
     private static WriteRequestId request(StoredWriteRequest message) {
-        return new WriteRequestId(message.getSequence(), message.getDigest());
+        return new WriteRequestId(
+                message.getSequence(), message.getDigest(), List.copyOf(message.getPartitionCountsList()));
     }
 
     private static TreePSet<RaftGroupId> groups(List<Long> values) {

@@ -26,6 +26,10 @@ final class TransactionDeadlines {
         }
     }
 
+    boolean isEmpty() {
+        return byName.isEmpty();
+    }
+
     void forget(String name) {
         byName.remove(name);
     }

@@ -62,8 +62,7 @@ final class TransactionDecider {
             case TransactionRequest.End end -> end(end, spare);
             case TransactionRequest.BeginWrite begin -> beginWrite(begin, spare, retiresProducerId);
             case TransactionRequest.EndWrite end -> endWrite(end);
-            case TransactionRequest.Abort abort ->
-                abortOpen(state.existing(abort.transactionalId()), Outcome.ABORTED_BY_OPERATOR);
+            case TransactionRequest.Abort abort -> abort(abort);
             case TransactionRequest.TimeOut timeOut -> timeOut(timeOut);
             case TransactionRequest.Complete complete -> complete(complete);
             case TransactionRequest.Expire expire -> expire(expire);
@@ -258,8 +257,8 @@ final class TransactionDecider {
         WriteRequestId request = begin.request();
         TransactionalId id = state.find(name);
         Writes writes = id == null ? Writes.NONE : id.writes();
-        if (writes.committed().equals(request)) {
-            return new Written(writes.baseOffsets(), true);
+        if (writes.committed().isSameRequest(request)) {
+            return new Written(writes.baseOffsets(), writes.committed().partitionCounts(), true);
         }
         if (writes.committed().sequence() == request.sequence()) {
             throw TransactionErrors.sequenceReused(
@@ -283,8 +282,9 @@ final class TransactionDecider {
 
     private TransactionReply endWrite(TransactionRequest.EndWrite end) throws FailureException {
         TransactionalId id = state.existing(end.transactionalId());
-        if (id.writes().committed().equals(end.request())) {
-            return new Written(id.writes().baseOffsets(), true);
+        if (id.writes().committed().isSameRequest(end.request())) {
+            return new Written(
+                    id.writes().baseOffsets(), id.writes().committed().partitionCounts(), true);
         }
         if (!isCurrent(id, end.transaction())) {
             return new Done(false);
@@ -295,7 +295,14 @@ final class TransactionDecider {
         }
         store(id.end(Outcome.COMMITTED, id.producer().next())
                 .withWrites(new Writes(end.request(), end.request(), baseOffsets)));
-        return new Written(baseOffsets, false);
+        return new Written(baseOffsets, end.request().partitionCounts(), false);
+    }
+
+    private TransactionReply abort(TransactionRequest.Abort abort) throws FailureException {
+        TransactionalId id = state.existing(abort.transactionalId());
+        return abort.transactionNumber().orElse(id.transactionNumber()) == id.transactionNumber()
+                ? abortOpen(id, Outcome.ABORTED_BY_OPERATOR)
+                : new Done(false);
     }
 
     private TransactionReply abortOpen(TransactionalId id, Outcome outcome) {

@@ -166,6 +166,12 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
         }
     }
 
+    /** A delayed initialization implies a pending marker. */
+    @Override
+    public long sleepNanos(long nowNanos) {
+        return deadlines.isEmpty() && markers.isIdle() ? expiry.sleepNanos(nowNanos) : 0;
+    }
+
     /** A request that fails is still due at the next check. */
     private void submit(List<TransactionRequest> requests) {
         List<TransactionCommand> commands = new ArrayList<>();

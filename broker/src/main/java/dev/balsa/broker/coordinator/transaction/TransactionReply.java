@@ -16,9 +16,11 @@ public sealed interface TransactionReply {
     /**
      * A write request is committed.
      *
+     * @param partitionCounts those of the attempt that committed it
      * @param isDuplicate whether another attempt committed it
      */
-    record Written(List<Long> baseOffsets, boolean isDuplicate) implements TransactionReply {}
+    record Written(List<Long> baseOffsets, List<Integer> partitionCounts, boolean isDuplicate)
+            implements TransactionReply {}
 
     /** The result of the other requests, and of an {@code EndWrite} whose request is not committed. */
     record Done(boolean hasChanged) implements TransactionReply {}

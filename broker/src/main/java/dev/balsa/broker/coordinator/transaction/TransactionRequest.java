@@ -5,6 +5,7 @@ import dev.balsa.broker.metadata.TransactionIdentity;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.raft.RaftGroupId;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** A command to the coordinator of a transactional id. Each can be repeated safely. */
@@ -50,8 +51,12 @@ public sealed interface TransactionRequest {
         }
     }
 
-    /** An operator aborts the open transaction. */
-    record Abort(String transactionalId) implements TransactionRequest {}
+    /** An operator aborts the open transaction, unless it has another number than the given one. */
+    record Abort(String transactionalId, OptionalLong transactionNumber) implements TransactionRequest {
+        public Abort(String transactionalId) {
+            this(transactionalId, OptionalLong.empty());
+        }
+    }
 
     /**
      * Begins the transaction of a write request, or joins it if another attempt has begun it.

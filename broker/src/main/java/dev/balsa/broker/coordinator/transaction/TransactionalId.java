@@ -156,6 +156,10 @@ public record TransactionalId(
         return BASE_BYTES
                 + 2L * name.length()
                 + (long) MARKER_BYTES * markers.size()
-                + (long) ELEMENT_BYTES * (participants() + writes.baseOffsets().size());
+                + (long) ELEMENT_BYTES
+                        * (participants()
+                                + writes.baseOffsets().size()
+                                + writes.latest().partitionCounts().size()
+                                + writes.committed().partitionCounts().size());
     }
 }

@@ -7,6 +7,7 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.SearchServiceGrpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -58,12 +59,13 @@ public final class CallLimiter implements ServerInterceptor {
             return MemoryAccount.Priority.HEARTBEAT;
         }
         boolean waits = name.equals(FetchServiceGrpc.getFetchMethod().getFullMethodName())
+                || SearchServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                 || (method.getType() != MethodDescriptor.MethodType.UNARY
                         && !ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName()));
         return waits ? MemoryAccount.Priority.LONG_POLL : MemoryAccount.Priority.NORMAL;
     }
 
-    static Failure throttled(String reason) {
+    public static Failure throttled(String reason) {
         return Failure.of(
                         ErrorReason.THROTTLED, reason + "; nothing was done, retry shortly with fewer concurrent calls")
                 .withRetryAfterMs(THROTTLE_RETRY_MS);

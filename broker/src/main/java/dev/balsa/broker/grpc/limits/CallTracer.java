@@ -153,6 +153,15 @@ public final class CallTracer extends ServerStreamTracer {
         decodedBytes = bytes;
     }
 
+    /** The bytes of the message that is arriving or waits to be parsed. Event loop only. */
+    long messageBytes() {
+        return Math.max(partialBytes, unparsedBytes.get());
+    }
+
+    int maxBatchBytes() {
+        return connections.budgets().maxBatchBytes();
+    }
+
     long maxDecodedBytes() {
         return connections.budgets().maxRequestBytes();
     }

@@ -60,6 +60,11 @@ final class ClientConnection {
         return partialBytes + unparsedBytes.get();
     }
 
+    /** The bytes received of the largest partial or unparsed message. Event loop only. */
+    long largestMessageBytes() {
+        return openCalls.stream().mapToLong(CallTracer::messageBytes).max().orElse(0);
+    }
+
     /** Records whether the connection's inbound bytes exceed {@link #EXEMPT_BYTES}. */
     void setLarge(boolean large) {
         isLarge = large;

@@ -4,6 +4,7 @@ import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.raft.runtime.MonotonicClock;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +64,21 @@ public final class ClientConnections {
                 return new CallTracer(ClientConnections.this);
             }
         };
+    }
+
+    /** A connection of another transport, for the duration of one call. */
+    public record SingleCall(CallTracer tracer, Runnable close) {}
+
+    /** @param evict closes the connection; must not block */
+    public SingleCall openSingleCall(String address, Runnable evict) {
+        ClientConnection connection = new ClientConnection(address, clock.nanos(), _ -> evict.run());
+        CallTracer tracer = new CallTracer(this);
+        tracer.attachTo(connection);
+        opened(connection);
+        return new SingleCall(tracer, () -> {
+            tracer.streamClosed(Status.OK);
+            closed(connection);
+        });
     }
 
     void readsResumed(ClientConnection connection) {

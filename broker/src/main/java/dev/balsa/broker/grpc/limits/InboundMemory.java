@@ -75,7 +75,8 @@ final class InboundMemory {
         }
         if (held <= limitBytes || !isLarge || throttle.isPaused()) {
             resumeReaders();
-        } else if (nowBytes > connectionBytes) {
+        } else if (nowBytes > connectionBytes
+                && nowBytes - throttle.connection().largestMessageBytes() > connectionBytes) {
             throttle.evict("more than " + connectionBytes
                     + " bytes of partial messages on one connection, while others wait; send fewer calls at once");
         } else if (readers.get() > maxReaders(held)) {
@@ -86,7 +87,7 @@ final class InboundMemory {
         }
     }
 
-    /** Keeps usage below twice the limit even with maximum-size messages (1/8 of the limit). At least 1. */
+    /** Keeps usage below twice the limit, plus one message if that exceeds 1/8 of the limit. At least 1. */
     private int maxReaders(long held) {
         return Math.clamp((2 * limitBytes - held) / Math.max(1, limitBytes / MAX_READERS), 1, MAX_READERS);
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
@@ -32,6 +33,12 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
     /** For requests that carry neither batches nor a list of all partitions of a broker. */
     private static final int MAX_REQUEST_BYTES = 1 << 20;
 
+    /** For all requests but those with large batches. */
+    private static final int MAX_REGULAR_BYTES = (8 << 20) + (64 << 10);
+
+    /** A request up to this multiple of the batch limit is parsed, so that each of its writes gets its own result. */
+    private static final int MAX_PARSED_BATCHES = 4;
+
     /** gRPC keeps the stream open until the listener returns. */
     private static final MethodDescriptor.Marshaller<InputStream> UNPARSED = new MethodDescriptor.Marshaller<>() {
         @Override
@@ -49,7 +56,8 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
     private final ServerCallHandler<Q, R> handler;
     private final Message prototype;
     private final boolean isProduce;
-    private final boolean mayBeLarge;
+    private final boolean hasBatches;
+    private final boolean isFetch;
 
     private RequestDecoder(ServerMethodDefinition<Q, R> definition) {
         method = definition.getMethodDescriptor();
@@ -60,8 +68,8 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
         }
         prototype = message;
         isProduce = ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
-        mayBeLarge = isProduce
-                || FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+        isFetch = FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
+        hasBatches = isProduce
                 || method.getFullMethodName()
                         .equals(TransactionServiceGrpc.getWriteTransactionMethod()
                                 .getFullMethodName());
@@ -134,7 +142,8 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
             }
             try {
                 byte[] bytes = read(stream);
-                charge(RequestScanner.decodedBytes(prototype.getDescriptorForType(), bytes, tracer.maxDecodedBytes()));
+                long maxBytes = tracer.maxDecodedBytes() + Math.max(0, bytes.length - MAX_REGULAR_BYTES);
+                charge(RequestScanner.decodedBytes(prototype.getDescriptorForType(), bytes, maxBytes));
                 CodedInputStream input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
                 // Saves a copy of each batch. A field then retains the whole request, until its write completes.
                 input.enableAliasing(isProduce);
@@ -152,7 +161,12 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
 
         private byte[] read(InputStream stream) throws FailureException, IOException {
             if (!(stream instanceof KnownLength)) {
-                byte[] bytes = stream.readAllBytes();
+                // A few compressed bytes must not take the memory of a large batch.
+                byte[] bytes = stream.readNBytes(MAX_REGULAR_BYTES + 1);
+                if (bytes.length > MAX_REGULAR_BYTES) {
+                    throw RequestScanner.invalid(
+                            "the request is too large once decompressed; divide it into several, or send it without gRPC's compression");
+                }
                 checkSize(bytes.length);
                 return bytes;
             }
@@ -165,9 +179,15 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
         }
 
         private void checkSize(int sizeBytes) throws FailureException {
-            if (sizeBytes > MAX_REQUEST_BYTES && !mayBeLarge) {
-                throw RequestScanner.invalid("a request of " + sizeBytes + " bytes is larger than " + MAX_REQUEST_BYTES
-                        + "; divide it into several");
+            if (hasBatches && sizeBytes / MAX_PARSED_BATCHES > tracer.maxBatchBytes()) {
+                throw BatchLimit.ofMemory(-1, tracer.maxBatchBytes())
+                        .exceededBy(sizeBytes)
+                        .toException();
+            }
+            int maxBytes = isFetch ? MAX_REGULAR_BYTES : MAX_REQUEST_BYTES;
+            if (!hasBatches && sizeBytes > maxBytes) {
+                throw RequestScanner.invalid(
+                        "a request of " + sizeBytes + " bytes is larger than " + maxBytes + "; divide it into several");
             }
         }
 

@@ -14,12 +14,15 @@ import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.replication.statemachine.CachedTable;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjLongConsumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,10 +77,8 @@ public final class GroupMetrics implements MetricSource {
     @Override
     public void collect(Samples samples) {
         Map<String, Integer> states = new HashMap<>(Map.of("empty", 0, "rebalancing", 0, "stable", 0));
-        Lags lags = new Lags();
-        List<GroupCoordinator> led = coordinators.all().stream()
-                .filter(coordinator -> coordinator.view().leads())
-                .toList();
+        Lags lags = new Lags(recentLookup(MAX_LOOKUP_AGE_NANOS));
+        List<GroupCoordinator> led = led();
         for (GroupCoordinator coordinator : led) {
             CachedTable<Group> groups = coordinator.state().groups();
             states.merge("empty", Math.toIntExact(groups.sizes().evicted()), Integer::sum);
@@ -86,12 +87,53 @@ public final class GroupMetrics implements MetricSource {
                 lags.add(group);
             }
         }
-        evicted.find(led)
-                .forEach(lag -> lags.byGroupAndTopic.putIfAbsent(List.of(lag.group(), lag.topic()), lag.records()));
+        addEvicted(lags, led);
         states.forEach((state, count) -> samples.add(Metric.GROUPS, count, state));
         samples.addLargest(Metric.GROUP_LAG_RECORDS, lags.byGroupAndTopic, maxSeries);
         samples.add(Metric.GROUP_LAG_UNKNOWN_OFFSETS, lags.unknown);
         lookUp(lags.remoteOffsets);
+    }
+
+    /**
+     * Returns the total lag of the groups that lag most, omitting those for which a partition's lag is unknown.
+     *
+     * @param mayLookUp whether to query other brokers and scan evicted groups, which wakes quiescent partitions
+     */
+    Map<String, Long> largestLags(boolean mayLookUp) {
+        Lags lags = new Lags(mayLookUp ? recentLookup(3 * LOOKUP_INTERVAL_NANOS) : Map.of());
+        Set<String> incomplete = new HashSet<>();
+        List<GroupCoordinator> led = led();
+        for (GroupCoordinator coordinator : led) {
+            for (Group group : coordinator.state().groups().resident()) {
+                int unknownBefore = lags.unknown;
+                lags.add(group);
+                if (lags.unknown > unknownBefore) {
+                    incomplete.add(group.name());
+                }
+            }
+        }
+        if (mayLookUp) {
+            addEvicted(lags, led);
+            lookUp(lags.remoteOffsets);
+        }
+        Map<String, Long> totals = new HashMap<>();
+        lags.byGroupAndTopic.forEach((labels, records) -> totals.merge(labels.getFirst(), records, Long::sum));
+        return totals.entrySet().stream()
+                .filter(total -> !incomplete.contains(total.getKey()))
+                .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+                .limit(maxSeries)
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    }
+
+    private List<GroupCoordinator> led() {
+        return coordinators.all().stream()
+                .filter(coordinator -> coordinator.view().leads())
+                .toList();
+    }
+
+    private void addEvicted(Lags lags, List<GroupCoordinator> led) {
+        evicted.find(led)
+                .forEach(lag -> lags.byGroupAndTopic.putIfAbsent(List.of(lag.group(), lag.topic()), lag.records()));
     }
 
     private static String state(Group group) {
@@ -101,10 +143,14 @@ public final class GroupMetrics implements MetricSource {
     /** The lags of one scrape. */
     private final class Lags {
         private final MetadataImage image = metadata.image();
-        private final Map<Cursor, Long> remoteLags = recentLookup();
+        private final Map<Cursor, Long> remoteLags;
         final Map<List<String>, Long> byGroupAndTopic = new HashMap<>();
         final Map<Cursor, Long> remoteOffsets = new HashMap<>();
         int unknown;
+
+        Lags(Map<Cursor, Long> remoteLags) {
+            this.remoteLags = remoteLags;
+        }
 
         void add(Group group) {
             forEachOffset(group, image, (partition, offset) -> {
@@ -128,9 +174,9 @@ public final class GroupMetrics implements MetricSource {
         }
     }
 
-    private Map<Cursor, Long> recentLookup() {
+    private Map<Cursor, Long> recentLookup(long maxAgeNanos) {
         Lookup last = lookup;
-        return clock.nanos() - last.startNanos() < MAX_LOOKUP_AGE_NANOS ? last.lags() : Map.of();
+        return clock.nanos() - last.startNanos() < maxAgeNanos ? last.lags() : Map.of();
     }
 
     private void lookUp(Map<Cursor, Long> offsets) {

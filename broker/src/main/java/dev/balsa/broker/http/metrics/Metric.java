@@ -13,7 +13,11 @@ public enum Metric {
             "How long the slowest event loop or disk has left a probe unanswered. Near 0 when healthy.",
             "component"),
 
-    REQUESTS(Type.COUNTER, "Requests completed and streams closed on the client listener.", "method", "code"),
+    REQUESTS(
+            Type.COUNTER,
+            "Requests completed and streams closed on the client listener and the HTTP API.",
+            "method",
+            "code"),
     REQUEST_DURATION_SECONDS(
             Type.HISTOGRAM, "Duration of unary requests, including the wait of a long poll.", "method"),
     CLIENT_CONNECTIONS(Type.GAUGE, "Open client connections."),
@@ -24,7 +28,7 @@ public enum Metric {
     PRODUCE_BYTES(Type.COUNTER, "Size of the acknowledged record batches, after compression.", "topic"),
     PRODUCE_DURATION_SECONDS(Type.HISTOGRAM, "Time from the validation of a batch to its acknowledgement.", "acks"),
     PRODUCE_ERRORS(Type.COUNTER, "Batches that failed. Clients retry many of them.", "reason"),
-    FETCH_RECORDS(Type.COUNTER, "Records in the batches read from partitions that this broker leads.", "topic"),
+    FETCH_RECORDS(Type.COUNTER, "Records in the batches read from replicas on this broker.", "topic"),
     FETCH_BYTES(Type.COUNTER, "Size of the fetched record batches, after compression.", "topic"),
     FETCH_ERRORS(Type.COUNTER, "Partitions that failed in a fetch.", "reason"),
 
@@ -68,10 +72,17 @@ public enum Metric {
 
     LOG_FSYNC_DURATION_SECONDS(Type.HISTOGRAM, "Time to write and fsync one journal frame.", "directory"),
     LOG_JOURNAL_WRITTEN_BYTES(Type.COUNTER, "Bytes written to the journal.", "directory"),
+    LOG_COPIED_BYTES(
+            Type.COUNTER, "Bytes that new or lagging replicas copied to segments, bypassing the journal.", "directory"),
     LOG_QUEUED_BYTES(Type.GAUGE, "Bytes submitted to the journal and not yet durable.", "directory"),
     LOG_SIZE_BYTES(Type.GAUGE, "Size of the segments and compacted files of this broker's replicas.", "topic"),
     LOG_CORRUPT_RANGES(Type.GAUGE, "Unreadable ranges of entries that await repair from a peer."),
     LOG_REPAIRED_RANGES(Type.COUNTER, "Corrupt ranges repaired from peers."),
+    BACKGROUND_WORK_SECONDS(
+            Type.COUNTER,
+            "Time that catch-up, compaction, scrubbing and checkpoints ran within their share (`paced`), ran regardless of it (`urgent`), or waited for writes (`yielded`).",
+            "task",
+            "state"),
     LOG_CLEANER_PASSES(Type.COUNTER, "Compaction passes completed."),
     LOG_CLEANER_BYTES(
             Type.COUNTER, "Bytes that compaction has read, written, or copied from other brokers.", "operation"),

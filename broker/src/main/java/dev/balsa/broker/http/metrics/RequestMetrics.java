@@ -1,6 +1,7 @@
 package dev.balsa.broker.http.metrics;
 
 import dev.balsa.broker.api.RequestObserver;
+import dev.balsa.broker.api.admin.ActivitySample;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
@@ -8,6 +9,7 @@ import dev.balsa.common.record.RecordBatch;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.Histogram;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +27,11 @@ public final class RequestMetrics implements RequestObserver, MetricSource {
         final LongAdder producedBytes = new LongAdder();
         final LongAdder fetchedRecords = new LongAdder();
         final LongAdder fetchedBytes = new LongAdder();
+
+        ActivitySample.Counters read() {
+            return new ActivitySample.Counters(
+                    producedRecords.sum(), producedBytes.sum(), fetchedRecords.sum(), fetchedBytes.sum());
+        }
     }
 
     private final int maxTopics;
@@ -111,6 +118,13 @@ public final class RequestMetrics implements RequestObserver, MetricSource {
         samples.addAll(Metric.FETCH_ERRORS, fetchErrors.collect());
     }
 
+    Map<String, ActivitySample.Counters> counters() {
+        topics.keySet().removeIf(topicExists.negate());
+        Map<String, ActivitySample.Counters> counters = new HashMap<>(Map.of(Metric.OTHER, otherTopics.read()));
+        topics.forEach((topic, traffic) -> counters.put(topic, traffic.read()));
+        return counters;
+    }
+
     private static void collect(Samples samples, String topic, Traffic traffic) {
         samples.add(Metric.PRODUCE_RECORDS, traffic.producedRecords.doubleValue(), topic);
         samples.add(Metric.PRODUCE_BYTES, traffic.producedBytes.doubleValue(), topic);
@@ -124,7 +138,9 @@ public final class RequestMetrics implements RequestObserver, MetricSource {
         if (traffic != null) {
             return traffic;
         }
-        return topics.size() < maxTopics ? topics.computeIfAbsent(topic, _ -> new Traffic()) : otherTopics;
+        return topics.size() < maxTopics && !topic.equals(Metric.OTHER)
+                ? topics.computeIfAbsent(topic, _ -> new Traffic())
+                : otherTopics;
     }
 
     private static int recordCount(ByteBuffer batch) {

@@ -16,6 +16,7 @@ import io.prometheus.metrics.model.snapshots.MetricMetadata;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -44,11 +45,6 @@ public final class Samples {
         return points.getOrDefault(metric, List.of()).stream()
                 .map(Samples::plain)
                 .toList();
-    }
-
-    /** Returns the sum of a metric's values over all labels. */
-    public double sum(Metric metric) {
-        return get(metric).stream().mapToDouble(Sample::value).sum();
     }
 
     private static Sample plain(DataPointSnapshot point) {
@@ -105,7 +101,10 @@ public final class Samples {
     void addLargest(Metric metric, Map<List<String>, Long> valuesByLabels, int limit) {
         List<Map.Entry<List<String>, Long>> entries = new ArrayList<>(valuesByLabels.entrySet());
         entries.sort(Map.Entry.<List<String>, Long>comparingByValue().reversed());
-        int kept = Math.min(limit, entries.size());
+        // A topic or group may have the name of the sum, and two series with the same labels fail the scrape.
+        List<String> other = Collections.nCopies(metric.labels().size(), Metric.OTHER);
+        entries.sort(Comparator.comparing(entry -> entry.getKey().equals(other)));
+        int kept = Math.min(limit, entries.size() - (valuesByLabels.containsKey(other) ? 1 : 0));
         for (Map.Entry<List<String>, Long> entry : entries.subList(0, kept)) {
             add(metric, (double) entry.getValue(), entry.getKey().toArray(String[]::new));
         }
@@ -113,7 +112,7 @@ public final class Samples {
             add(
                     metric,
                     entries.stream().skip(kept).mapToDouble(Map.Entry::getValue).sum(),
-                    Collections.nCopies(metric.labels().size(), Metric.OTHER).toArray(String[]::new));
+                    other.toArray(String[]::new));
         }
     }
 

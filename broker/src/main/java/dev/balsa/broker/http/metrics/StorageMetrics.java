@@ -5,6 +5,8 @@ import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogDirectory;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.log.StoreStats;
+import dev.balsa.log.schedule.BackgroundScheduler;
+import dev.balsa.log.schedule.BackgroundTask;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -38,9 +40,20 @@ public final class StorageMetrics implements MetricSource {
         }
     }
 
+    /** Returns the free space of the fullest directory, or -1 before the first measurement. */
+    long leastAvailableBytes() {
+        return space.values().stream().mapToLong(Space::availableBytes).min().orElse(-1);
+    }
+
     @Override
     public void collect(Samples samples) {
         logs.directories().forEach(store -> collect(samples, store));
+        for (BackgroundTask task : BackgroundTask.values()) {
+            BackgroundScheduler.Usage usage = logs.scheduler().usage(task);
+            samples.add(Metric.BACKGROUND_WORK_SECONDS, usage.pacedNanos() / 1e9, Samples.label(task), "paced");
+            samples.add(Metric.BACKGROUND_WORK_SECONDS, usage.urgentNanos() / 1e9, Samples.label(task), "urgent");
+            samples.add(Metric.BACKGROUND_WORK_SECONDS, usage.yieldedNanos() / 1e9, Samples.label(task), "yielded");
+        }
         DiskStats stats = disk.get();
         samples.add(Metric.LOG_CORRUPT_RANGES, stats.corruptRanges());
         samples.add(Metric.LOG_REPAIRED_RANGES, (double) stats.repairedRanges());
@@ -57,6 +70,7 @@ public final class StorageMetrics implements MetricSource {
         StoreStats stats = store.stats();
         samples.add(Metric.LOG_FSYNC_DURATION_SECONDS, store.syncTimes(), directory);
         samples.add(Metric.LOG_JOURNAL_WRITTEN_BYTES, (double) stats.writtenBytes(), directory);
+        samples.add(Metric.LOG_COPIED_BYTES, (double) stats.copiedBytes(), directory);
         samples.add(Metric.LOG_QUEUED_BYTES, (double) stats.queuedBytes(), directory);
         StoreHealth health = store.health();
         for (StoreHealth state : StoreHealth.values()) {

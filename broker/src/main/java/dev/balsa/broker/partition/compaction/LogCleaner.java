@@ -3,6 +3,8 @@ package dev.balsa.broker.partition.compaction;
 import dev.balsa.broker.replication.time.ClusterClock;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.io.SyncFailedException;
+import dev.balsa.log.schedule.BackgroundScheduler;
+import dev.balsa.log.schedule.BackgroundTask;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.io.Closeable;
@@ -12,6 +14,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -44,6 +47,7 @@ public final class LogCleaner implements AutoCloseable {
     private final CleanerSettings settings;
     private final ScheduledExecutorService thread;
     private final MonotonicClock clock;
+    private final BackgroundScheduler scheduler;
     private final ClusterClock clusterClock;
     private final LongSupplier secrets;
     private final Consumer<String> fatal;
@@ -60,10 +64,15 @@ public final class LogCleaner implements AutoCloseable {
             (_, _, _, _) -> CompletableFuture.failedFuture(new IOException("the broker is starting"));
 
     // Cleaner thread only.
-    private final SequencedSet<CleanerWork> passQueue = new LinkedHashSet<>();
+    /** With the boundary offset of each replica when it was queued. */
+    private final SequencedMap<CleanerWork, Long> passQueue = new LinkedHashMap<>();
+
     private final SequencedSet<CleanerWork> transferQueue = new LinkedHashSet<>();
     private final Map<CleanerWork, Transfer> transfers = new LinkedHashMap<>();
     private @Nullable Pass pass;
+    /** Set once compaction falls behind the writes, until no pass is due. Passes do not yield meanwhile. */
+    private boolean isBehind;
+
     private long throttledUntilNanos;
 
     /**
@@ -74,6 +83,7 @@ public final class LogCleaner implements AutoCloseable {
     public LogCleaner(
             CleanerSettings settings,
             ScheduledExecutorService thread,
+            BackgroundScheduler scheduler,
             MonotonicClock clock,
             ClusterClock clusterClock,
             LongSupplier secrets,
@@ -81,6 +91,7 @@ public final class LogCleaner implements AutoCloseable {
         this.settings = settings;
         this.thread = thread;
         this.clock = clock;
+        this.scheduler = scheduler;
         this.clusterClock = clusterClock;
         this.secrets = secrets;
         this.fatal = fatal;
@@ -156,7 +167,8 @@ public final class LogCleaner implements AutoCloseable {
         if (work.transferOffset() > 0) {
             transferQueue.add(work);
         } else if (work.goal(work.replica.target(), clusterClock.now()) != null) {
-            passQueue.add(work);
+            long boundaryOffset = work.replica.target().boundaryOffset();
+            isBehind |= passQueue.computeIfAbsent(work, _ -> boundaryOffset) < boundaryOffset;
         } else {
             work.onSuccess();
         }
@@ -173,7 +185,7 @@ public final class LogCleaner implements AutoCloseable {
             }
         }
         while (pass == null && !passQueue.isEmpty()) {
-            CleanerWork work = passQueue.removeFirst();
+            CleanerWork work = passQueue.pollFirstEntry().getKey();
             CleanableReplica.Target target = work.replica.target();
             CleaningPass.Goal goal = work.goal(target, clusterClock.now());
             if (goal != null && isCurrent(work) && !isBusy(work) && work.transferOffset() == 0) {
@@ -188,6 +200,7 @@ public final class LogCleaner implements AutoCloseable {
                 }
             }
         }
+        isBehind &= pass != null;
     }
 
     private void onFailure(CleanerWork work, Exception cause) {
@@ -270,11 +283,19 @@ public final class LogCleaner implements AutoCloseable {
 
         /** Returns whether another step is scheduled. */
         private boolean advance() throws IOException {
+            isBehind |= work.replica.target().boundaryOffset() > goal.boundaryOffset();
+            long delayNanos = isBehind ? 0 : scheduler.delayNanos(BackgroundTask.COMPACTION);
+            if (delayNanos > 0) {
+                schedule(delayNanos, this::step);
+                return true;
+            }
+            long stepStartNanos = scheduler.nanos();
             long readBefore = cleaning.readBytes();
             long writtenBefore = cleaning.writtenBytes();
             cleaning.step();
             long read = cleaning.readBytes() - readBefore;
             long written = cleaning.writtenBytes() - writtenBefore;
+            scheduler.onStep(BackgroundTask.COMPACTION, stepStartNanos, read + written, isBehind);
             readBytes.add(read);
             writtenBytes.add(written);
             if (!cleaning.isDone()) {
@@ -341,7 +362,10 @@ public final class LogCleaner implements AutoCloseable {
 
         private void onResponse(int peer, @Nullable PrefixChunk chunk, @Nullable Throwable error) {
             attempt(() -> {
+                long startNanos = scheduler.nanos();
                 if (chunk != null && transfer.accept(chunk)) {
+                    // The replica cannot follow its leader, or serve these records, until the transfer ends.
+                    scheduler.onStep(BackgroundTask.CATCH_UP, startNanos, chunk.sizeBytes(), /* isUrgent= */ true);
                     failedRequests = 0;
                     copiedBytes.add(chunk.sizeBytes());
                     scheduleAfter(chunk.sizeBytes(), this::request);

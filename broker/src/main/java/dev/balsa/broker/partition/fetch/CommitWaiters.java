@@ -3,6 +3,7 @@ package dev.balsa.broker.partition.fetch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** The long polls of one partition, for the high watermark and for the last stable offset. Event loop only. */
 final class CommitWaiters {
@@ -15,19 +16,28 @@ final class CommitWaiters {
         return uncommitted.size() + committed.size();
     }
 
+    /** Whether at least so many requests are waiting. */
+    boolean hasRequests(int count) {
+        return size() >= count
+                && Stream.concat(uncommitted.stream(), committed.stream())
+                                .filter(waiter -> !waiter.isWatch() && !waiter.isDone())
+                                .count()
+                        >= count;
+    }
+
     void add(CommitWaiter waiter, Isolation isolation) {
         (isolation == Isolation.READ_COMMITTED ? committed : uncommitted).add(waiter);
     }
 
     /** @param bytes the record bytes committed since the previous call */
     void afterCommit(long bytes, long newHighWatermark, long newStableOffset) {
-        if (bytes > 0) {
-            update(uncommitted, waiter -> waiter.onCommitted(bytes));
-        }
+        update(uncommitted, waiter -> waiter.onCommitted(bytes));
         if (newStableOffset > lastStableOffset) {
             // After a transaction ends, only another read can tell how many bytes have become visible.
             boolean areBytesVisible = lastStableOffset == highWatermark && newStableOffset == newHighWatermark;
             update(committed, areBytesVisible ? waiter -> waiter.onCommitted(bytes) : CommitWaiter::wake);
+        } else {
+            update(committed, waiter -> waiter.onCommitted(0));
         }
         highWatermark = newHighWatermark;
         lastStableOffset = newStableOffset;

@@ -4,10 +4,12 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.common.Callbacks;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
+import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.raft.runtime.ReadCallback;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -18,12 +20,15 @@ import java.util.function.LongSupplier;
  */
 final class ReadBarriers {
     private static final long RETRY_MS = 100;
+    private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final class Barrier implements ReadCallback {
         private final long deadlineNanos;
         private final Runnable passed;
         private final Consumer<Failure> failed;
         private final long appendedIndex;
+        private final long startNanos = clock.nanos();
+        private long readIndex = Long.MAX_VALUE;
         private long awaitedIndex = Long.MAX_VALUE;
 
         Barrier(long deadlineNanos, long appendedIndex, Runnable passed, Consumer<Failure> failed) {
@@ -33,8 +38,13 @@ final class ReadBarriers {
             this.failed = failed;
         }
 
+        boolean isConfirmed() {
+            return readIndex != Long.MAX_VALUE;
+        }
+
         @Override
         public void onReady(long index) {
+            readIndex = index;
             awaitedIndex = Math.max(index, appendedIndex);
             if (appliedIndex.getAsLong() >= awaitedIndex && waiting.remove(this)) {
                 Callbacks.run(passed);
@@ -56,11 +66,13 @@ final class ReadBarriers {
     }
 
     private final RaftGroup group;
+    private final MonotonicClock clock;
     private final LongSupplier appliedIndex;
     private final List<Barrier> waiting = new ArrayList<>();
 
     /** @param appliedIndex the last index visible to reads */
-    ReadBarriers(RaftGroup group, LongSupplier appliedIndex) {
+    ReadBarriers(RaftGroup group, MonotonicClock clock, LongSupplier appliedIndex) {
+        this.clock = clock;
         this.group = group;
         this.appliedIndex = appliedIndex;
     }
@@ -89,12 +101,31 @@ final class ReadBarriers {
                 return true;
             }
             if (nowNanos - barrier.deadlineNanos >= 0) {
-                outcomes.add(() -> Callbacks.complete(barrier.failed, quorumLost()));
+                outcomes.add(() ->
+                        Callbacks.complete(barrier.failed, barrier.isConfirmed() ? notCommitted() : quorumLost()));
                 return true;
             }
             return false;
         });
         outcomes.forEach(Runnable::run);
+    }
+
+    /**
+     * Stops waiting for entries that do not commit although a majority responds, as on full disks, unless they were
+     * acknowledged.
+     *
+     * @param acknowledgedIndex the last entry that was acknowledged before its commit
+     * @return whether a barrier still waits for such an entry
+     */
+    boolean skipStalled(long nowNanos, long acknowledgedIndex) {
+        boolean isBlocked = false;
+        for (Barrier barrier : waiting) {
+            if (barrier.isConfirmed() && nowNanos - barrier.startNanos >= STALL_NANOS) {
+                barrier.awaitedIndex = Math.clamp(acknowledgedIndex, barrier.readIndex, barrier.awaitedIndex);
+                isBlocked |= barrier.awaitedIndex > Math.max(barrier.readIndex, appliedIndex.getAsLong());
+            }
+        }
+        return isBlocked;
     }
 
     void failAll(Failure failure) {
@@ -108,6 +139,13 @@ final class ReadBarriers {
                         ErrorReason.QUORUM_LOST,
                         "no majority of the replicas confirmed this leader in time; check that a majority is up "
                                 + "and try again")
+                .withRetryAfterMs(RETRY_MS);
+    }
+
+    private static Failure notCommitted() {
+        return Failure.of(
+                        ErrorReason.QUORUM_LOST,
+                        "a majority of the replicas responds, but has not stored the latest records; check their disks with `balsa cluster health`")
                 .withRetryAfterMs(RETRY_MS);
     }
 

@@ -4,6 +4,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.log.entry.StoredEntries;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.OptionalInt;
 
 /** The result of a partition read. */
 public sealed interface ReadOutcome {
@@ -11,8 +12,9 @@ public sealed interface ReadOutcome {
      * @param batches whole batches in offset order, shared with the store and not to be modified; the first may start
      *     before the requested offset
      * @param nextOffset the offset for the next read; it also passes aborted batches
-     * @param discardedBytes the bytes that a read of committed transactions examined but did not return
+     * @param discardedBytes the bytes examined but not returned, if the read filters transactions or met a large batch
      * @param highWatermark every batch ends at or below it
+     * @param preferredReplica the broker from which the client should read instead; there are no batches then
      * @param memory backs the batches; close it after sending, or it is left to the garbage collector
      */
     record Found(
@@ -24,6 +26,7 @@ public sealed interface ReadOutcome {
             long lastStableOffset,
             long logStartOffset,
             int leaderEpoch,
+            OptionalInt preferredReplica,
             StoredEntries memory)
             implements ReadOutcome {
         /** Returns a copy without batches, for when they exceed the response budget. */
@@ -37,6 +40,7 @@ public sealed interface ReadOutcome {
                     lastStableOffset,
                     logStartOffset,
                     leaderEpoch,
+                    preferredReplica,
                     StoredEntries.NONE);
         }
 
@@ -47,10 +51,13 @@ public sealed interface ReadOutcome {
 
         /**
          * Whether waiting for more records is pointless: a size limit has truncated the read, or it has passed only
-         * aborted records, which the reader must learn to reach the end of the partition.
+         * aborted records, which the reader must learn to reach the end of the partition, or the reader should move
+         * to a follower.
          */
         public boolean endsLongPoll(long requestedOffset, Isolation isolation) {
-            return nextOffset < endOffset(isolation) || (batches.isEmpty() && nextOffset > requestedOffset);
+            return preferredReplica.isPresent()
+                    || nextOffset < endOffset(isolation)
+                    || (batches.isEmpty() && nextOffset > requestedOffset);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition.fetch;
 
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.Callbacks;
 import dev.balsa.broker.partition.common.PartitionLeadership;
@@ -8,6 +9,8 @@ import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.producerstate.AbortedBatches;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.OpenTransaction;
+import dev.balsa.broker.partition.producerstate.ProducerListing;
+import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.entry.AppendState;
@@ -24,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -34,7 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves committed records: recent ones from memory, older ones from segments on the cold-read pool. Every read checks
- * that this replica may still serve as leader and that no batch exceeds the high watermark. A read of committed
+ * that this replica may still serve it and that no batch exceeds the high watermark. A read of committed
  * transactions stops at the last stable offset and omits aborted batches. Event loop only.
  */
 public final class ReadPath {
@@ -50,16 +54,23 @@ public final class ReadPath {
     private final PartitionId partition;
     private final PartitionLeadership leadership;
     private final MonotonicClock clock;
-    private final Executor coldReads;
+    private final ReadPools coldReads;
     private final CommittedProducers producers;
     private final ReadBarriers barriers;
+    private final FollowerReads followers;
     private final RecentOffsets recent = new RecentOffsets();
     private final CommitWaiters waiters = new CommitWaiters();
 
     private final PartitionSettings settings;
     private long appliedIndex;
     private int appliedTerm;
+
+    /** The last index in segments at startup. The high watermark starts there, ahead of the entries to replay. */
+    private final long recoveredIndex;
+
     private long highWatermark;
+    /** At least the largest timestamp of the committed records that are not in segments yet. */
+    private long unstoredTimestampMs = -1;
     /** The log start offset according to committed entries; the segments apply it slightly later. */
     private long committedStartOffset;
 
@@ -71,7 +82,7 @@ public final class ReadPath {
             CommittedProducers producers,
             PartitionSettings settings,
             MonotonicClock clock,
-            Executor coldReads) {
+            ReadPools coldReads) {
         this.group = group;
         this.log = log;
         this.partition = partition;
@@ -79,9 +90,12 @@ public final class ReadPath {
         this.producers = producers;
         this.clock = clock;
         this.coldReads = coldReads;
-        this.barriers = new ReadBarriers(group, () -> appliedIndex);
+        this.barriers = new ReadBarriers(group, clock, () -> appliedIndex);
         this.settings = settings;
         this.highWatermark = log.storedOffset();
+        this.recoveredIndex = log.storedIndex();
+        this.appliedIndex = Math.min(producers.appliedIndex(), recoveredIndex);
+        this.followers = new FollowerReads(group, log);
     }
 
     public long highWatermark() {
@@ -114,6 +128,8 @@ public final class ReadPath {
         appliedIndex = entry.index();
         appliedTerm = entry.term();
         long nextOffset = EntryFrame.nextOffset(entry);
+        unstoredTimestampMs = Math.max(
+                EntryFrame.maxTimestampMs(entry), log.storedOffset() < highWatermark ? unstoredTimestampMs : -1);
         recent.add(entry.index(), EntryFrame.baseOffset(entry), nextOffset, log.storedOffset());
         highWatermark = Math.max(highWatermark, nextOffset);
         committedStartOffset = Math.max(committedStartOffset, Math.min(ControlPayload.logStart(entry), highWatermark));
@@ -130,6 +146,7 @@ public final class ReadPath {
             committedStartOffset = Math.max(committedStartOffset, nextOffset);
         }
         recent.clear();
+        waiters.wakeAll();
     }
 
     /** @param bytes the record bytes in this batch of committed entries */
@@ -144,27 +161,61 @@ public final class ReadPath {
         waiters.wakeAll();
     }
 
+    /** Also wakes the readers of a follower, since their leader epoch may have ended. */
+    public void onRoleChanged() {
+        followers.onRoleChanged(leadership.isLeader());
+        waiters.wakeAll();
+    }
+
+    /** See {@link ReadBarriers#skipStalled}. */
+    public boolean skipStalledEntries(long nowNanos, long acknowledgedIndex) {
+        return barriers.skipStalled(nowNanos, acknowledgedIndex);
+    }
+
     public void tick(long nowNanos) {
         barriers.check(nowNanos);
         waiters.expire(nowNanos);
         recent.evictStored(log.storedOffset());
+        if (waiters.size() == 0) {
+            followers.expireReaders(nowNanos);
+        } else if (!leadership.isLeader()) {
+            checkFollowerWaiters();
+        }
+    }
+
+    /** Returns whether readers may wait on this follower. If not, it wakes them, since they do not poll. */
+    private boolean checkFollowerWaiters() {
+        boolean mayServe = mayServeAsFollower();
+        if (mayServe) {
+            followers.onRead(clock.nanos());
+        } else {
+            waiters.wakeAll();
+        }
+        return mayServe;
     }
 
     public boolean isIdle() {
         return waiterCount() == 0;
     }
 
-    /** The time until the first long poll expires, or {@link Long#MAX_VALUE}. 0 while a barrier is pending. */
+    /** The time until a long poll or a reader expires, or {@link Long#MAX_VALUE}. 0 while a barrier is pending. */
     public long sleepNanos(long nowNanos) {
-        return barriers.size() > 0 ? 0 : Math.max(1, waiters.nanosToExpiry(nowNanos));
+        long nanos = waiters.size() > 0 ? waiters.nanosToExpiry(nowNanos) : followers.nanosToExpiry(nowNanos);
+        return barriers.size() > 0 ? 0 : Math.max(1, nanos);
     }
 
     // Requests
 
     public void read(ReadRequest request) {
+        if (request.preference().allowsFollower()) {
+            followers.onRead(clock.nanos());
+        }
         Failure rejection = checkReadable(request);
+        OptionalInt preferred = followers.preferredReplica(request.preference());
         if (rejection != null) {
             fail(request, rejection);
+        } else if (preferred.isPresent()) {
+            refer(request, preferred);
         } else if (request.offset() >= endOffset(request.isolation())
                 || (request.maxBytes() <= 0 && !request.minOneBatch())) {
             complete(request, StoredEntries.NONE);
@@ -185,10 +236,11 @@ public final class ReadPath {
         }
     }
 
-    public void awaitCommit(CommitWaiter waiter, long beyondOffset, Isolation isolation) {
-        if (!leadership.isLeader() || endOffset(isolation) > beyondOffset) {
+    public void awaitCommit(CommitWaiter waiter, long beyondOffset, Isolation isolation, boolean allowsFollower) {
+        boolean mayWait = leadership.isLeader() || (allowsFollower && checkFollowerWaiters());
+        if (!mayWait || endOffset(isolation) > beyondOffset) {
             waiter.wake();
-        } else if (waiterCount() >= settings.maxFetchWaiters()) {
+        } else if (!waiter.isWatch() && hasTooManyWaiters()) {
             waiter.reject(tooManyWaiters());
         } else {
             waiters.add(waiter, isolation);
@@ -199,7 +251,7 @@ public final class ReadPath {
         Failure rejection = checkReadable();
         if (rejection != null) {
             Callbacks.complete(failed, rejection);
-        } else if (waiterCount() >= settings.maxFetchWaiters()) {
+        } else if (hasTooManyWaiters()) {
             Callbacks.complete(failed, tooManyWaiters());
         } else {
             barriers.await(deadlineNanos, passed, failed);
@@ -220,6 +272,30 @@ public final class ReadPath {
         bounds(_ -> found.accept(producers.transactions().open()), failed);
     }
 
+    public void listProducers(
+            ProducerStateStore store,
+            int maxIdle,
+            boolean allowsFollower,
+            Consumer<ProducerListing.Listed> found,
+            Consumer<Failure> failed) {
+        boolean follows = !leadership.isLeader() && leadership.leaderId() != LeaderAddress.UNKNOWN_ID;
+        Failure rejection = allowsFollower && follows ? null : checkReadable();
+        if (rejection != null) {
+            Callbacks.complete(failed, rejection);
+            return;
+        }
+        ProducerListing listing = producers.list(maxIdle);
+        if (listing.needsStore()) {
+            inBackground(
+                    () -> listing.complete(store, group.id()),
+                    listed -> Callbacks.complete(found, listed),
+                    problem -> Callbacks.complete(failed, unreadable(problem)),
+                    failed);
+        } else {
+            Callbacks.complete(found, listing.result());
+        }
+    }
+
     /** Returns the error that prevents deleting records before this offset, or null. */
     @Nullable
     public Failure checkDeletable(long beforeOffset) {
@@ -234,6 +310,31 @@ public final class ReadPath {
     public void offsetForTimestamp(
             long timestampMs, Isolation isolation, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
         new TimestampSearch(timestampMs, isolation, found, failed).start();
+    }
+
+    /** Finds the first record with the largest timestamp. */
+    public void offsetOfMaxTimestamp(
+            Isolation isolation, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
+        long upperBoundMs = Math.max(
+                log.storedOffset() < highWatermark ? unstoredTimestampMs : -1, log.maxTimestampMs(startOffset()));
+        new MaxTimestampSearch((timestampMs, done) -> offsetForTimestamp(timestampMs, isolation, done, failed), found)
+                .start(upperBoundMs);
+    }
+
+    /**
+     * Returns the leader epoch of the record at the log start offset, or of the next record if there is none. In a
+     * compacted prefix it is the lowest epoch: consumers order positions by epoch first, so it must never be too high.
+     */
+    public int startEpoch() {
+        long offset = startOffset();
+        if (offset >= highWatermark) {
+            return leadership.term();
+        }
+        long index = recent.indexOf(offset);
+        List<Entry> cached = index < 0 ? List.of() : group.inMemory(index, index, 1);
+        return cached.isEmpty()
+                ? Math.max(1, log.termAtOffset(offset))
+                : cached.getFirst().term();
     }
 
     // Reading
@@ -266,6 +367,7 @@ public final class ReadPath {
         int scanBytes = scanBytes(request);
         long compactedOffset = log.compacted().endOffset();
         inBackground(
+                coldReads.forOffset(log, request.offset()),
                 () -> log.readFromOffset(request.offset(), scanBytes),
                 entries -> onColdRead(request, entries, compactedOffset),
                 problem -> {
@@ -342,7 +444,10 @@ public final class ReadPath {
             }
             nextOffset = entryEnd;
         }
-        long discardedBytes = request.isolation() == Isolation.READ_COMMITTED ? payloadBytes(entries) - sizeBytes : 0;
+        boolean isLargeBatchUnused = batches.isEmpty() && payloadBytes(entries) > Entry.MAX_RESIDENT_BYTES;
+        long discardedBytes = request.isolation() == Isolation.READ_COMMITTED || isLargeBatchUnused
+                ? payloadBytes(entries) - sizeBytes
+                : 0;
         StoredEntries memory = entries;
         if (discardedBytes > sizeBytes) {
             // Only the returned batches are charged to the reader, so they must not keep much larger buffers alive.
@@ -361,7 +466,24 @@ public final class ReadPath {
                         lastStableOffset(),
                         startOffset(),
                         leadership.term(),
+                        OptionalInt.empty(),
                         memory));
+    }
+
+    private void refer(ReadRequest request, OptionalInt preferredReplica) {
+        Callbacks.complete(
+                request.done(),
+                new ReadOutcome.Found(
+                        List.of(),
+                        0,
+                        request.offset(),
+                        0,
+                        highWatermark,
+                        lastStableOffset(),
+                        startOffset(),
+                        leadership.term(),
+                        preferredReplica,
+                        StoredEntries.NONE));
     }
 
     private static long payloadBytes(StoredEntries entries) {
@@ -475,8 +597,13 @@ public final class ReadPath {
      */
     private <T> void inBackground(
             Callable<T> read, Consumer<T> done, Consumer<Exception> failed, Consumer<Failure> rejected) {
+        inBackground(coldReads.general(), read, done, failed, rejected);
+    }
+
+    private <T> void inBackground(
+            Executor pool, Callable<T> read, Consumer<T> done, Consumer<Exception> failed, Consumer<Failure> rejected) {
         try {
-            coldReads.execute(() -> {
+            pool.execute(() -> {
                 try {
                     T result = read.call();
                     group.execute(() -> done.accept(result));
@@ -492,16 +619,36 @@ public final class ReadPath {
     // Validation
 
     private @Nullable Failure checkReadable(ReadRequest request) {
-        Failure rejection = checkReadable();
+        boolean isInRange = request.offset() >= startOffset() && request.offset() <= highWatermark;
+        // Only the leader may report an offset as out of range, which makes the consumer give up its position.
+        boolean servesAsFollower = request.preference().allowsFollower()
+                && (isInRange || awaitsCommit(request.offset()))
+                && mayServeAsFollower();
+        Failure rejection = servesAsFollower ? null : checkReadable();
         if (rejection != null) {
             return rejection;
         }
         if (request.leaderEpoch() != 0 && request.leaderEpoch() != leadership.term()) {
             return leadership.staleEpoch(request.leaderEpoch());
         }
-        return request.offset() < startOffset() || request.offset() > highWatermark
-                ? outOfRange(request.offset())
-                : null;
+        return isInRange || servesAsFollower ? null : outOfRange(request.offset());
+    }
+
+    /** A tailing consumer that comes from the leader has read records whose commit a follower has yet to learn. */
+    private boolean awaitsCommit(long offset) {
+        return offset > highWatermark && offset <= logEndOffset();
+    }
+
+    /**
+     * After a restart or a snapshot, the segments, the transactions and the compacted prefix can each be ahead of the
+     * applied entries. A read would then return aborted records or pass committed ones.
+     */
+    private boolean mayServeAsFollower() {
+        return !leadership.isLeader()
+                && !leadership.isHalted()
+                && appliedIndex >= Math.max(recoveredIndex, producers.appliedIndex())
+                && highWatermark >= log.compacted().endOffset()
+                && followers.isCurrent(appliedIndex, clock.nanos());
     }
 
     /** Returns the error that currently prevents reads, or null. */
@@ -551,6 +698,10 @@ public final class ReadPath {
                                 + " cannot be read on this broker until they are repaired from another replica; see the "
                                 + "broker log for the cause and try again shortly")
                 .withRetryAfterMs(THROTTLE_RETRY_MS);
+    }
+
+    private boolean hasTooManyWaiters() {
+        return waiters.hasRequests(settings.maxFetchWaiters() - barriers.size());
     }
 
     private Failure tooManyWaiters() {

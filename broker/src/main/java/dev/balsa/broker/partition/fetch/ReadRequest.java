@@ -17,4 +17,16 @@ public record ReadRequest(
         boolean minOneBatch,
         int leaderEpoch,
         Isolation isolation,
-        Consumer<ReadOutcome> done) {}
+        ReadPreference preference,
+        Consumer<ReadOutcome> done) {
+    /** A read from the leader. */
+    public ReadRequest(
+            long offset,
+            int maxBytes,
+            boolean minOneBatch,
+            int leaderEpoch,
+            Isolation isolation,
+            Consumer<ReadOutcome> done) {
+        this(offset, maxBytes, minOneBatch, leaderEpoch, isolation, ReadPreference.LEADER, done);
+    }
+}

@@ -2,26 +2,32 @@ package dev.balsa.broker.partition.produce;
 
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
-import dev.balsa.broker.metadata.TimestampType;
+import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.common.compression.Decompressor;
+import dev.balsa.common.compression.Recompressor;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.BatchStamp;
+import dev.balsa.common.record.CompressionType;
 import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordReader;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Validates client batches down to each record, so that every acknowledged batch is readable. Compressed records are
- * streamed through a window and never recompressed; only the header is corrected. Thread-safe.
+ * streamed through a window. The header is corrected, and the codec changed if the topic names another. Thread-safe.
  */
 public final class BatchValidator {
     /** Bounds the objects that a reader creates for one record. */
     public static final int MAX_HEADERS = 65_536;
 
     private static final byte[] NO_WINDOW = {};
+
+    private record Scan(long maxTimestampMs, int recordBytes) {}
 
     private final WallClock clock;
     private final Decompressor decompressor = new Decompressor();
@@ -38,9 +44,8 @@ public final class BatchValidator {
      * @throws FailureException {@code RECORD_TOO_LARGE}, {@code CORRUPT_BATCH} or {@code INVALID_RECORD}
      */
     public static RecordBatch parse(ByteBuffer bytes, ProducePolicy policy) throws FailureException {
-        if (bytes.remaining() > policy.maxBatchBytes()) {
-            throw ProducePolicy.tooLarge(bytes.remaining(), policy.maxBatchBytes())
-                    .toException();
+        if (bytes.remaining() > policy.batchLimit().maxBytes()) {
+            throw policy.batchLimit().exceededBy(bytes.remaining()).toException();
         }
         try {
             return RecordBatch.of(bytes);
@@ -49,8 +54,15 @@ public final class BatchValidator {
         }
     }
 
+    /** Whether {@link #validate} may take too long for an event loop. A compressed batch may expand to 64 MiB. */
+    public static boolean isExpensive(RecordBatch batch, ProducePolicy policy) {
+        return batch.isCompressed()
+                || batch.sizeBytes() > BatchLimit.MIN_BROKER_BYTES
+                || (policy.compression() != null && policy.compression().codec() != CompressionType.NONE);
+    }
+
     /**
-     * Validates a parsed batch. A compressed one may expand to 64 MiB, so do not pass it on an event loop.
+     * Validates a parsed batch, and returns it as it is to be stored.
      *
      * @throws FailureException as {@link #parse}, or {@code INVALID_TIMESTAMP}
      */
@@ -65,12 +77,16 @@ public final class BatchValidator {
             RecordBatch batch = received.hasLogAppendTime() || received.hasUnusedAttributes()
                     ? withCreateTime(received, received.maxTimestampMs())
                     : received;
-            long maxTimestampMs = scanRecords(batch, policy.cleanup().compacts());
-            checkTimestamp(maxTimestampMs, policy);
+            Scan scan = scanRecords(batch, policy);
+            long maxTimestampMs = scan.maxTimestampMs();
             // Time lookups rely on this field, and kafkajs 2.2.4 writes it too low if only some records have a
             // timestamp.
             if (maxTimestampMs != batch.maxTimestampMs()) {
                 batch = withCreateTime(batch, maxTimestampMs);
+            }
+            Recompressor compression = policy.compression();
+            if (compression != null && compression.codec() != batch.compressionType()) {
+                batch = recompress(batch, scan, compression, policy.batchLimit());
             }
             return new CheckedBatch(
                     batch.bytes(),
@@ -87,23 +103,36 @@ public final class BatchValidator {
         }
     }
 
-    /** Returns the largest timestamp. */
-    private long scanRecords(RecordBatch batch, boolean needsKeys) throws InvalidBatchException, FailureException {
+    private RecordBatch recompress(RecordBatch batch, Scan scan, Recompressor compression, BatchLimit limit)
+            throws InvalidBatchException, FailureException {
+        byte[] window = takeWindow();
+        Recompressor.Result result = compression.recompress(batch, scan.recordBytes(), limit.maxBytes(), window);
+        windows.add(window);
+        if (result.batch() == null) {
+            throw limit.exceededBy("with the topic's compression.type, ", result.sizeBytes())
+                    .toException();
+        }
+        return result.batch();
+    }
+
+    private Scan scanRecords(RecordBatch batch, ProducePolicy policy) throws FailureException {
         byte[] window = batch.isCompressed() ? takeWindow() : NO_WINDOW;
+        RecordRules rules = new RecordRules(policy, batch.isCompressed(), clock.millis());
+        int index = 0;
         try (RecordReader reader = decompressor.stream(batch, window)) {
+            reader.limitRecordBytes(policy.maxRecordBytes());
             long largestMs = RecordBatch.NO_TIMESTAMP;
-            while (reader.hasNext()) {
-                largestMs = Math.max(largestMs, reader.skip());
-                if (needsKeys && !reader.lastHasKey()) {
-                    throw invalid("record " + (reader.lastOffset() - batch.baseOffset())
-                            + " of the batch has no key, which a compacted topic requires; nothing was written, give every"
-                            + " record a key or set cleanup.policy=delete");
-                }
-                if (reader.lastHeaderCount() > MAX_HEADERS) {
-                    throw invalid("a record has " + reader.lastHeaderCount() + " headers; send at most " + MAX_HEADERS);
-                }
+            int recordBytes = 0;
+            for (; reader.hasNext(); index++) {
+                long timestampMs = reader.skip();
+                rules.check(index, reader, timestampMs);
+                largestMs = Math.max(largestMs, timestampMs);
+                recordBytes += reader.lastSizeBytes();
             }
-            return largestMs;
+            rules.requireNoViolation();
+            return new Scan(largestMs, recordBytes);
+        } catch (InvalidBatchException e) {
+            throw e.problem() == InvalidBatchException.Problem.RECORD ? malformed(index, e) : toFailure(e);
         } finally {
             if (batch.isCompressed()) {
                 windows.add(window);
@@ -116,18 +145,13 @@ public final class BatchValidator {
         return window == null ? new byte[Decompressor.WINDOW_BYTES] : window;
     }
 
-    private void checkTimestamp(long timestampMs, ProducePolicy policy) throws FailureException {
-        long aheadMs = timestampMs - Math.max(0, clock.millis());
-        if (policy.timestampType() == TimestampType.CREATE_TIME && aheadMs > policy.maxTimestampAheadMs()) {
-            throw Failure.of(
-                            ErrorReason.INVALID_TIMESTAMP,
-                            "the timestamp " + timestampMs + " is " + aheadMs
-                                    + " ms ahead of the broker's clock, and the topic allows "
-                                    + policy.maxTimestampAheadMs()
-                                    + "; send milliseconds since 1970, check both clocks, or raise the topic option"
-                                    + " message.timestamp.after.max.ms")
-                    .toException();
-        }
+    private static FailureException malformed(int index, InvalidBatchException e) {
+        Failure failure = toFailure(e).failure();
+        BitSet indexes = new BitSet();
+        indexes.set(index);
+        return failure.with("record_index", Integer.toString(index))
+                .withRecordErrors(List.of(new Failure.RecordErrors(failure.message(), indexes)))
+                .toException();
     }
 
     private static RecordBatch withCreateTime(RecordBatch batch, long maxTimestampMs) throws InvalidBatchException {
@@ -136,7 +160,10 @@ public final class BatchValidator {
 
     private static FailureException toFailure(InvalidBatchException e) {
         if (e.problem() == InvalidBatchException.Problem.PAYLOAD_TOO_LARGE) {
-            return Failure.of(ErrorReason.RECORD_TOO_LARGE, e.getMessage() + "; send smaller batches or records")
+            return Failure.of(
+                            ErrorReason.RECORD_TOO_LARGE,
+                            e.getMessage()
+                                    + "; send smaller batches or records, or for up to 64 MiB give the brokers 1 GiB of heap")
                     .toException();
         }
         return e.isCorruption()

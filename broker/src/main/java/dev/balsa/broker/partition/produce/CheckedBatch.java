@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.produce;
 
+import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.metadata.TimestampType;
 import java.nio.ByteBuffer;
 
@@ -22,6 +23,11 @@ public record CheckedBatch(
         boolean isTransactional) {
     public int sizeBytes() {
         return bytes.remaining();
+    }
+
+    /** The size that counts toward a queue. The produce budget limits the number of larger batches. */
+    public int queuedBytes() {
+        return Math.min(sizeBytes(), BatchLimit.MIN_BROKER_BYTES);
     }
 
     public boolean isIdempotent() {

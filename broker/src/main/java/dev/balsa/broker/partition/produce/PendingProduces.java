@@ -42,12 +42,17 @@ public final class PendingProduces {
     private long uncommittedBytes;
     private long reportedBytes;
     private long durableIndex;
+    private long acknowledgedIndex;
     private boolean hasDeadline;
     private long earliestDeadlineNanos;
 
     public PendingProduces(LongSupplier logStartOffset, UncommittedBytes brokerBudget) {
         this.brokerBudget = brokerBudget;
         this.logStartOffset = logStartOffset;
+    }
+
+    long acknowledgedIndex() {
+        return acknowledgedIndex;
     }
 
     boolean isEmpty() {
@@ -75,7 +80,7 @@ public final class PendingProduces {
     /** Updates the broker-wide total. Not done per batch, because all partitions contend on it. */
     public void updateBudget() {
         if (uncommittedBytes != reportedBytes) {
-            brokerBudget.add(uncommittedBytes - reportedBytes);
+            brokerBudget.add(UncommittedBytes.charged(uncommittedBytes) - UncommittedBytes.charged(reportedBytes));
             reportedBytes = uncommittedBytes;
         }
     }
@@ -99,6 +104,7 @@ public final class PendingProduces {
             pending.waiters.removeIf(waiter -> {
                 boolean satisfied = waiter.write.acks() == Acks.LEADER && !waiter.duplicate;
                 if (satisfied) {
+                    acknowledgedIndex = pending.location.index();
                     acknowledge(waiter, pending.location, Acks.LEADER);
                 }
                 return satisfied;
@@ -134,6 +140,7 @@ public final class PendingProduces {
         uncommittedBytes = 0;
         updateBudget();
         durableIndex = 0;
+        acknowledgedIndex = 0;
         hasDeadline = false;
         for (Pending pending : all) {
             pending.waiters.forEach(waiter -> reject(waiter.write, failure));

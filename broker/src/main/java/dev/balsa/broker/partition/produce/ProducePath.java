@@ -24,6 +24,7 @@ import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -57,6 +58,8 @@ public final class ProducePath {
     private final TransactionGate gate;
     private final CommittedProducers producers;
     private final PendingProduces pending;
+    private final EndOffsetMismatches mismatches;
+    private final LongSupplier highWatermark;
     private final UncommittedBytes brokerBudget;
     private final ProducerBudget producerBudget;
     private final MonotonicClock clock;
@@ -80,6 +83,8 @@ public final class ProducePath {
             PartitionSettings settings,
             MonotonicClock clock,
             LongSupplier logStartOffset,
+            LongSupplier highWatermark,
+            CommittedEnd committedEnd,
             PartitionBudgets budgets,
             AbortedMemory.Share abortedMemory) {
         this.brokerBudget = budgets.uncommitted();
@@ -91,6 +96,8 @@ public final class ProducePath {
         this.gate = new TransactionGate(
                 producers, settings.maxOpenTransactions(), abortedMemory, group::execute, this::requestRecheck);
         this.pending = new PendingProduces(logStartOffset, brokerBudget);
+        this.mismatches = new EndOffsetMismatches(committedEnd, deduplicator);
+        this.highWatermark = highWatermark;
         this.clock = clock;
         this.lost = leadership::lost;
         this.settings = settings;
@@ -99,7 +106,7 @@ public final class ProducePath {
     public void submit(ProduceWrite write) {
         // Held writes leave half of the queue to those that need no transaction coordinator.
         boolean holdsTooMuch = write.batch().isTransactional() && queue.heldBytes() > settings.maxQueuedBytes() / 2;
-        if (holdsTooMuch || queue.sizeBytes() + write.batch().sizeBytes() > settings.maxQueuedBytes()) {
+        if (holdsTooMuch || queue.sizeBytes() + write.batch().queuedBytes() > settings.maxQueuedBytes()) {
             submitFailed(new WriteQueue.Item.Failed(
                     write.pipeline(),
                     throttled("this partition's write queue is full"),
@@ -260,6 +267,11 @@ public final class ProducePath {
         requestFlush();
     }
 
+    /** Returns the last entry that this leader acknowledged before its commit, or 0. */
+    public long acknowledgedIndex() {
+        return pending.acknowledgedIndex();
+    }
+
     public void tick(long nowNanos) {
         pending.expire(nowNanos);
         queue.expire(nowNanos, ProducePath::queueTimeout, ProducePath::heldTimeout);
@@ -306,6 +318,7 @@ public final class ProducePath {
             queue.releaseHeld();
         }
         while (inFlight == null && queue.peek() != null && flushOnce()) {}
+        mismatches.confirm();
         flushing = false;
     }
 
@@ -328,6 +341,7 @@ public final class ProducePath {
         List<Accepted> accepted = new ArrayList<>();
         List<Retry> retries = new ArrayList<>();
         long proposalBytes = 0;
+        long proposalRecords = 0;
         boolean progress = false;
         for (WriteQueue.Item head = queue.peek(); head != null; head = queue.peek()) {
             TransactionGate.Decision admission = admit(head);
@@ -342,8 +356,12 @@ public final class ProducePath {
                         PendingProduces.reject(write, failure);
                     } else if (hasCapacity(proposalBytes, write.batch().sizeBytes())) {
                         write.pipeline().resume();
-                        proposalBytes +=
-                                decide(write, accepted, retries) ? write.batch().sizeBytes() : 0;
+                        if (isMismatch(write, proposalRecords)) {
+                            mismatches.add(write);
+                        } else if (decide(write, accepted, retries)) {
+                            proposalBytes += write.batch().sizeBytes();
+                            proposalRecords += write.batch().recordCount();
+                        }
                     } else {
                         propose(accepted, retries);
                         return progress;
@@ -369,6 +387,13 @@ public final class ProducePath {
         return isBehindHeld ? TransactionGate.WAIT : gate.decide(write);
     }
 
+    /** A retry is exempt from its condition, since the original has moved the end. */
+    private boolean isMismatch(ProduceWrite write, long proposalRecords) {
+        return write.expectedEndOffset().isPresent()
+                && write.expectedEndOffset().getAsLong() != logEndOffset().orElseThrow() + proposalRecords
+                && deduplicator.isNew(write);
+    }
+
     /** @return whether the batch was accepted for the log */
     private boolean decide(ProduceWrite write, List<Accepted> accepted, List<Retry> retries) {
         if (!write.batch().isIdempotent()) {
@@ -385,8 +410,11 @@ public final class ProducePath {
                 accepted.add(new Accepted(completeIfNoAcks(write), deduplicator.propose(write.batch())));
                 return true;
             }
-            case ProducerDeduplicator.Decision.DuplicateOfCommitted(WrittenBatch original) ->
-                pending.onCommittedDuplicate(BatchLocation.of(original), completeIfNoAcks(write));
+            case ProducerDeduplicator.Decision.DuplicateOfCommitted(WrittenBatch original) -> {
+                if (!EndOffsetMismatches.rejectIfNoRetry(write, original)) {
+                    pending.onCommittedDuplicate(BatchLocation.of(original), completeIfNoAcks(write));
+                }
+            }
             case ProducerDeduplicator.Decision.DuplicateOfTail(TailBatch original) ->
                 retries.add(new Retry(completeIfNoAcks(write), original));
             case ProducerDeduplicator.Decision.Reject(Failure failure) -> PendingProduces.reject(write, failure);
@@ -425,7 +453,7 @@ public final class ProducePath {
         if (original == null) {
             throw new IllegalStateException("a batch of an accepted proposal has no log position");
         }
-        if (retry.write().acks() != Acks.NONE) {
+        if (retry.write().acks() != Acks.NONE && !EndOffsetMismatches.rejectIfNoRetry(retry.write(), original)) {
             pending.onDuplicate(BatchLocation.of(original), retry.write());
         }
     }
@@ -461,10 +489,10 @@ public final class ProducePath {
         if (write.leaderEpoch() != 0 && write.leaderEpoch() != leadership.term()) {
             return leadership.staleEpoch(write.leaderEpoch());
         }
-        if (write.batch().sizeBytes() > settings.maxBatchBytes()) {
-            return exceedsJournal(write.batch().sizeBytes());
-        }
         if (write.batch().isIdempotent() && !tailLoaded) {
+            return leadership.notYetReady();
+        }
+        if (write.expectedEndOffset().isPresent() && logEndOffset().isEmpty()) {
             return leadership.notYetReady();
         }
         return null;
@@ -487,17 +515,9 @@ public final class ProducePath {
                 write.pipeline(),
                 write.resume(),
                 write.acceptsUnknownProducer(),
+                write.expectedEndOffset(),
                 write.registration(),
                 outcome -> {});
-    }
-
-    private Failure exceedsJournal(int sizeBytes) {
-        return Failure.of(
-                        ErrorReason.RECORD_TOO_LARGE,
-                        "a batch of " + sizeBytes + " bytes exceeds the " + settings.maxBatchBytes()
-                                + " bytes that the broker's journal holds; send smaller batches, or raise"
-                                + " journal.file.bytes on all brokers to twice the batch size")
-                .with("max_message_bytes", Integer.toString(settings.maxBatchBytes()));
     }
 
     private static Failure queueTimeout() {
@@ -551,6 +571,18 @@ public final class ProducePath {
             }
         }
         tailLoaded = true;
+    }
+
+    /** The offset after the last entry, committed or not. Empty while that entry awaits replay from a segment. */
+    private OptionalLong logEndOffset() {
+        long lastIndex = group.status().lastIndex();
+        List<Entry> last = inMemory(lastIndex, lastIndex);
+        if (!last.isEmpty()) {
+            return OptionalLong.of(EntryFrame.nextOffset(last.getFirst()));
+        }
+        return producers.appliedIndex() == lastIndex
+                ? OptionalLong.of(highWatermark.getAsLong())
+                : OptionalLong.empty();
     }
 
     private void dropTail() {

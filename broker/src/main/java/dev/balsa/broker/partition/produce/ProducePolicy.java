@@ -1,44 +1,91 @@
 package dev.balsa.broker.partition.produce;
 
-import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.config.TopicOption;
+import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionAssignment;
+import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.metadata.TopicDefaultsCache;
 import dev.balsa.broker.metadata.TopicImage;
-import dev.balsa.broker.metadata.TopicOption;
-import dev.balsa.common.error.ErrorReason;
+import dev.balsa.common.compression.CompressionLevels;
+import dev.balsa.common.compression.Recompressor;
+import dev.balsa.common.record.CompressionType;
 import dev.balsa.raft.RaftGroupId;
+import java.util.Locale;
 import java.util.Map;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The topic options that apply to a write.
+ * The topic options and broker limits that apply to a write.
  *
- * @param maxBatchBytes {@code max.message.bytes}, after compression
- * @param maxTimestampAheadMs {@code message.timestamp.after.max.ms}; applies to CreateTime only
+ * @param maxMessageBytes {@code max.message.bytes}; applies to a batch as it is received and as it is stored
+ * @param maxDecompressedBytes {@code max.decompressed.message.bytes}; applies to each record of a compressed batch
+ * @param replicaLimit what the brokers of the partition take
+ * @param maxTimestampBehindMs {@code message.timestamp.before.max.ms}; applies to CreateTime only
+ * @param maxTimestampAheadMs {@code message.timestamp.after.max.ms}; likewise
  * @param cleanup {@code cleanup.policy}; records of a compacted topic need a key
+ * @param compression {@code compression.type}; null to keep the producer's codec
  */
 public record ProducePolicy(
-        int maxBatchBytes, TimestampType timestampType, long maxTimestampAheadMs, CleanupPolicy cleanup) {
+        int maxMessageBytes,
+        int maxDecompressedBytes,
+        BatchLimit replicaLimit,
+        TimestampType timestampType,
+        long maxTimestampBehindMs,
+        long maxTimestampAheadMs,
+        CleanupPolicy cleanup,
+        @Nullable Recompressor compression) {
+    /** Every broker has the memory to decompress a record of this size. */
+    private static final int MIN_RECORD_LIMIT_BYTES = 16 << 20;
+
     /** Returns the policy of a group's topic, or the defaults if the topic was deleted. */
-    public static ProducePolicy of(MetadataImage image, RaftGroupId group, TopicDefaults defaults) {
+    public static ProducePolicy of(
+            MetadataImage image,
+            RaftGroupId group,
+            TopicDefaultsCache topicDefaults,
+            BiFunction<MetadataImage, PartitionImage, BatchLimit> replicaLimits) {
+        TopicDefaults defaults = topicDefaults.of(image);
         PartitionAssignment assignment = image.partition(group);
         TopicImage topic = assignment == null ? null : image.topic(assignment.topicId());
         Map<String, String> configs = topic == null ? Map.of() : topic.configs();
         return new ProducePolicy(
                 (int) defaults.valueOf(TopicOption.MAX_MESSAGE_BYTES, configs),
+                (int) defaults.valueOf(TopicOption.MAX_DECOMPRESSED_MESSAGE_BYTES, configs),
+                assignment == null
+                        ? BatchLimit.ofTopic(BatchLimit.MIN_BROKER_BYTES)
+                        : replicaLimits.apply(image, assignment.partition()),
                 defaults.timestampType(configs),
+                defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_BEFORE_MAX_MS, configs),
                 defaults.valueOf(TopicOption.MESSAGE_TIMESTAMP_AFTER_MAX_MS, configs),
-                defaults.cleanupPolicy(configs));
+                defaults.cleanupPolicy(configs),
+                compression(defaults, configs));
     }
 
-    /** Returns the error for a batch above the topic's limit. */
-    public static Failure tooLarge(long sizeBytes, int maxBatchBytes) {
-        return Failure.of(
-                        ErrorReason.RECORD_TOO_LARGE,
-                        "a batch of " + sizeBytes + " bytes exceeds the topic's limit of " + maxBatchBytes
-                                + " bytes; send smaller batches or raise the topic option max.message.bytes")
-                .with("max_message_bytes", Integer.toString(maxBatchBytes));
+    private static @Nullable Recompressor compression(TopicDefaults defaults, Map<String, String> configs) {
+        String codec = defaults.textOf(TopicOption.COMPRESSION_TYPE, configs);
+        if (codec.equals("producer")) {
+            return null;
+        }
+        return new Recompressor(
+                codec.equals("uncompressed")
+                        ? CompressionType.NONE
+                        : CompressionType.valueOf(codec.toUpperCase(Locale.ROOT)),
+                new CompressionLevels(
+                        (int) defaults.valueOf(TopicOption.COMPRESSION_GZIP_LEVEL, configs),
+                        (int) defaults.valueOf(TopicOption.COMPRESSION_LZ4_LEVEL, configs),
+                        (int) defaults.valueOf(TopicOption.COMPRESSION_ZSTD_LEVEL, configs)));
+    }
+
+    public BatchLimit batchLimit() {
+        return BatchLimit.ofTopic(maxMessageBytes).min(replicaLimit);
+    }
+
+    /** The largest decompressed record. */
+    int maxRecordBytes() {
+        return Math.max(MIN_RECORD_LIMIT_BYTES, replicaLimit.maxBytes());
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.produce;
 
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param pipeline orders one caller's writes to this partition
  * @param resume acknowledges and clears the pipeline's earlier failure
  * @param acceptsUnknownProducer whether a producer without state in the partition may start at any sequence
+ * @param expectedEndOffset if present, the only offset that the first record may get
  * @param registration present exactly if the batch is transactional
  * @param done called exactly once, on the event loop; must not block
  */
@@ -22,6 +24,7 @@ public record ProduceWrite(
         WritePipeline pipeline,
         boolean resume,
         boolean acceptsUnknownProducer,
+        OptionalLong expectedEndOffset,
         @Nullable Registration registration,
         Consumer<ProduceOutcome> done) {
     public ProduceWrite {
@@ -39,6 +42,16 @@ public record ProduceWrite(
             boolean resume,
             @Nullable Registration registration,
             Consumer<ProduceOutcome> done) {
-        this(batch, acks, leaderEpoch, deadlineNanos, pipeline, resume, false, registration, done);
+        this(
+                batch,
+                acks,
+                leaderEpoch,
+                deadlineNanos,
+                pipeline,
+                resume,
+                false,
+                OptionalLong.empty(),
+                registration,
+                done);
     }
 }

@@ -54,6 +54,11 @@ final class ProducerDeduplicator {
         return write.acceptsUnknownProducer() && isUnknown(producerId) ? APPEND : decide(write.batch());
     }
 
+    /** Whether the write is neither a retry nor out of sequence. */
+    boolean isNew(ProduceWrite write) {
+        return !write.batch().isIdempotent() || decide(write) instanceof Decision.Append;
+    }
+
     boolean isUnknown(long producerId) {
         return !tail.containsKey(producerId) && committed.find(producerId) == null;
     }

@@ -12,6 +12,9 @@ public final class UncommittedBytes {
 
     private static final int RESERVE_DIVISOR = 6;
 
+    /** The default budget holds two batches of any size, and has room for others beside them. */
+    private static final long MAX_CHARGED_BYTES = 24 << 20;
+
     private final long limitBytes;
     private final AtomicLong bytes = new AtomicLong();
 
@@ -21,9 +24,14 @@ public final class UncommittedBytes {
 
     /** Approximate: concurrent event loops may exceed the limit by one proposal each. */
     public boolean hasCapacity(long ownBytes, long moreBytes) {
-        long remaining = limitBytes - bytes.get() - moreBytes;
+        long remaining = limitBytes - bytes.get() - charged(moreBytes);
         return remaining >= 0
                 && (ownBytes == 0 || (ownBytes + moreBytes <= remaining && remaining >= limitBytes / RESERVE_DIVISOR));
+    }
+
+    /** Returns what the uncommitted bytes of one partition count. */
+    static long charged(long bytes) {
+        return Math.min(bytes, MAX_CHARGED_BYTES);
     }
 
     void add(long delta) {

@@ -71,7 +71,7 @@ public final class WriteQueue {
         held.add(item);
         heldPipelines.add(item.pipeline());
         if (item instanceof Item.Write(ProduceWrite write)) {
-            heldBytes += write.batch().sizeBytes();
+            heldBytes += write.batch().queuedBytes();
             if (write.batch().isIdempotent()) {
                 heldProducers.add(write.batch().producerId());
             }
@@ -93,7 +93,7 @@ public final class WriteQueue {
     }
 
     void add(ProduceWrite write) {
-        sizeBytes += write.batch().sizeBytes();
+        sizeBytes += write.batch().queuedBytes();
         write.pipeline().enqueued();
         items.add(new Item.Write(write));
     }
@@ -141,7 +141,7 @@ public final class WriteQueue {
     private void onRemoved(Item item) {
         item.pipeline().dequeued();
         switch (item) {
-            case Item.Write(ProduceWrite write) -> sizeBytes -= write.batch().sizeBytes();
+            case Item.Write(ProduceWrite write) -> sizeBytes -= write.batch().queuedBytes();
             case Item.Failed failed -> {}
         }
     }

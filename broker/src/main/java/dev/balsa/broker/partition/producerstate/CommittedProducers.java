@@ -69,6 +69,11 @@ public final class CommittedProducers {
         return unlessExpired(rows.find(producerId));
     }
 
+    /** @param maxIdle limits the producers without an open transaction */
+    public ProducerListing list(int maxIdle) {
+        return new ProducerListing(rows, transactions, lastAppendTimeMs - expiryMs, maxIdle);
+    }
+
     private @Nullable ProducerState unlessExpired(@Nullable ProducerRow row) {
         return row instanceof ProducerState state
                         && (lastAppendTimeMs - state.appendTimeMs() <= expiryMs

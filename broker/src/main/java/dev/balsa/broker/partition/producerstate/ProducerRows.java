@@ -3,6 +3,7 @@ package dev.balsa.broker.partition.producerstate;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -108,6 +109,19 @@ final class ProducerRows {
         return slots.values().stream()
                 .flatMap(slot -> Stream.ofNullable(slot.row()))
                 .toList();
+    }
+
+    @Nullable
+    ProducerRow findResident(long key) {
+        Slot slot = slots.get(key);
+        return slot == null ? null : slot.row();
+    }
+
+    /** The rows in the heap, lazily. */
+    Iterator<ProducerRow> newestFirst() {
+        return slots.reversed().values().stream()
+                .flatMap(slot -> Stream.ofNullable(slot.row()))
+                .iterator();
     }
 
     long count() {

@@ -66,6 +66,10 @@ public final class ProducerStateSaver {
         publish();
     }
 
+    public boolean hasUnsavedChanges() {
+        return producers.appliedIndex() != savedIndex || producers.hasChanges();
+    }
+
     public boolean isSaving() {
         return saving;
     }
@@ -134,10 +138,7 @@ public final class ProducerStateSaver {
 
     /** Saves any changes, unless a save is in flight. */
     public void save() {
-        if (saving
-                || isInstalling
-                || producers.rows().hasFailed()
-                || (producers.appliedIndex() == savedIndex && !producers.hasChanges())) {
+        if (saving || isInstalling || producers.rows().hasFailed() || !hasUnsavedChanges()) {
             return;
         }
         saving = true;

@@ -1,13 +1,14 @@
 package dev.balsa.broker.partition.retention;
 
+import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.metadata.TopicDefaultsCache;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
-import dev.balsa.broker.metadata.TopicOption;
 import dev.balsa.broker.replication.retention.CompactionPolicy;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.raft.RaftGroupId;
@@ -20,13 +21,13 @@ public final class TopicPolicies {
     private static final long MIN_SEGMENT_BYTES = 1 << 20;
 
     private final MetadataSource metadata;
-    private final TopicDefaults defaults;
+    private final TopicDefaultsCache topicDefaults;
     private final RetentionPolicy stateLogPolicy;
 
     /** @param stateLogPolicy applies to the metadata log and internal topics */
-    public TopicPolicies(MetadataSource metadata, TopicDefaults defaults, RetentionPolicy stateLogPolicy) {
+    public TopicPolicies(MetadataSource metadata, TopicDefaultsCache topicDefaults, RetentionPolicy stateLogPolicy) {
         this.metadata = metadata;
-        this.defaults = defaults;
+        this.topicDefaults = topicDefaults;
         this.stateLogPolicy = stateLogPolicy;
     }
 
@@ -39,25 +40,26 @@ public final class TopicPolicies {
             MetadataImage image = metadata.image();
             PartitionAssignment assignment = image.partition(group);
             TopicImage topic = assignment == null ? null : image.topic(assignment.topicId());
-            return topic == null ? Optional.empty() : Optional.of(policy(topic));
+            return topic == null ? Optional.empty() : Optional.of(policy(topic, topicDefaults.of(image)));
         };
     }
 
     /** Internal topics ignore their configuration, because snapshots replace their applied entries. */
-    private RetentionPolicy policy(TopicImage topic) {
-        return TopicName.isInternal(topic.name()) ? stateLogPolicy : policy(topic.configs());
+    private RetentionPolicy policy(TopicImage topic, TopicDefaults defaults) {
+        return TopicName.isInternal(topic.name()) ? stateLogPolicy : policy(topic.configs(), defaults);
     }
 
-    private RetentionPolicy policy(Map<String, String> configs) {
+    private static RetentionPolicy policy(Map<String, String> configs, TopicDefaults defaults) {
         CleanupPolicy cleanup = defaults.cleanupPolicy(configs);
-        long retentionBytes =
-                cleanup.deletes() ? defaults.valueOf(TopicOption.RETENTION_BYTES, configs) : RetentionPolicy.UNLIMITED;
+        long retentionBytes = cleanup.deletes()
+                ? Math.max(RetentionPolicy.UNLIMITED, defaults.valueOf(TopicOption.RETENTION_BYTES, configs))
+                : RetentionPolicy.UNLIMITED;
         return new RetentionPolicy(
                 cleanup.deletes() ? defaults.valueOf(TopicOption.RETENTION_MS, configs) : RetentionPolicy.UNLIMITED,
                 retentionBytes,
                 segmentBytes(defaults.valueOf(TopicOption.SEGMENT_BYTES, configs), retentionBytes),
                 defaults.valueOf(TopicOption.SEGMENT_MS, configs),
-                cleanup.compacts() ? compaction(configs) : null);
+                cleanup.compacts() ? compaction(configs, defaults) : null);
     }
 
     /** Retention deletes whole segments, so a limit below the segment size needs smaller ones. */
@@ -67,11 +69,13 @@ public final class TopicPolicies {
                 : Math.min(configuredBytes, Math.max(MIN_SEGMENT_BYTES, retentionBytes / 2));
     }
 
-    private CompactionPolicy compaction(Map<String, String> configs) {
+    private static CompactionPolicy compaction(Map<String, String> configs, TopicDefaults defaults) {
+        long minLagMs = defaults.valueOf(TopicOption.MIN_COMPACTION_LAG_MS, configs);
         return new CompactionPolicy(
                 defaults.valueOf(TopicOption.DELETE_RETENTION_MS, configs),
-                defaults.valueOf(TopicOption.MIN_COMPACTION_LAG_MS, configs),
-                defaults.valueOf(TopicOption.MAX_COMPACTION_LAG_MS, configs),
-                (double) defaults.valueOf(TopicOption.MIN_CLEANABLE_DIRTY_RATIO, configs) / TopicOption.RATIO_SCALE);
+                minLagMs,
+                // One lag may come from the topic and the other from the brokers.
+                Math.max(minLagMs, defaults.valueOf(TopicOption.MAX_COMPACTION_LAG_MS, configs)),
+                Double.parseDouble(defaults.textOf(TopicOption.MIN_CLEANABLE_DIRTY_RATIO, configs)));
     }
 }

@@ -1,7 +1,9 @@
 package dev.balsa.broker.peer.protocol;
 
 import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.Quotas;
 import dev.balsa.broker.security.access.Principal;
+import dev.balsa.common.net.GrpcChannels;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Context;
@@ -22,8 +24,8 @@ import java.util.Objects;
  *
  * @param host an IP address, or empty if unknown
  */
-public record CallOrigin(String host, String listener) {
-    private static final Context.Key<CallOrigin> KEY = Context.keyWithDefault("origin", new CallOrigin("", "grpc"));
+public record CallOrigin(String host, String listener, String clientId) {
+    private static final Context.Key<CallOrigin> KEY = Context.keyWithDefault("origin", new CallOrigin("", "grpc", ""));
     private static final Metadata.Key<byte[]> PRINCIPAL =
             Metadata.Key.of("balsa-principal-bin", Metadata.BINARY_BYTE_MARSHALLER);
     private static final Metadata.Key<String> CREDENTIAL_ID =
@@ -38,6 +40,16 @@ public record CallOrigin(String host, String listener) {
         return KEY.get();
     }
 
+    /** Returns an origin whose client id is cut to the length that quotas use. */
+    public static CallOrigin of(String host, String listener, String clientId) {
+        return new CallOrigin(host, listener, shortened(clientId));
+    }
+
+    /** Returns a context in which services see this origin and principal. */
+    public Context addTo(Context context, Principal principal) {
+        return context.withValues(KEY, this, CallPrincipal.KEY, principal);
+    }
+
     /** Returns the interceptor for the client listener. */
     public static ServerInterceptor direct() {
         return new ServerInterceptor() {
@@ -45,7 +57,7 @@ public record CallOrigin(String host, String listener) {
             public <Q, R> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
                 return Contexts.interceptCall(
-                        Context.current().withValue(KEY, new CallOrigin(remoteHost(call), "grpc")),
+                        Context.current().withValue(KEY, new CallOrigin(remoteHost(call), "grpc", clientId(headers))),
                         call,
                         headers,
                         next);
@@ -60,12 +72,17 @@ public record CallOrigin(String host, String listener) {
             public <Q, R> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
                 Principal principal = principal(headers);
-                CallOrigin origin =
-                        new CallOrigin(Objects.requireNonNullElse(headers.get(HOST), ""), RequestContext.PEER_LISTENER);
-                return Contexts.interceptCall(
-                        Context.current().withValues(KEY, origin, CallPrincipal.KEY, principal), call, headers, next);
+                CallOrigin origin = new CallOrigin(
+                        Objects.requireNonNullElse(headers.get(HOST), ""),
+                        RequestContext.PEER_LISTENER,
+                        clientId(headers));
+                return Contexts.interceptCall(origin.addTo(Context.current(), principal), call, headers, next);
             }
         };
+    }
+
+    public static boolean isForwarded(Metadata headers) {
+        return headers.containsKey(PRINCIPAL);
     }
 
     /** Returns a channel whose calls the other broker serves as if this client had sent them. */
@@ -75,7 +92,19 @@ public record CallOrigin(String host, String listener) {
         headers.put(CREDENTIAL_ID, Long.toString(client.principal().credentialId()));
         headers.put(EXPIRES_AT_MS, Long.toString(client.principal().expiresAtMs()));
         headers.put(HOST, client.clientHost());
+        if (!client.clientId().isEmpty()) {
+            headers.put(GrpcChannels.CLIENT_ID, shortened(client.clientId()).getBytes(StandardCharsets.UTF_8));
+        }
         return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    private static String clientId(Metadata headers) {
+        byte[] id = headers.get(GrpcChannels.CLIENT_ID);
+        return id == null ? "" : shortened(new String(id, StandardCharsets.UTF_8));
+    }
+
+    private static String shortened(String clientId) {
+        return clientId.substring(0, Math.min(clientId.length(), Quotas.MAX_CLIENT_ID_CHARS));
     }
 
     /** A broker of an older version sends only the name. */

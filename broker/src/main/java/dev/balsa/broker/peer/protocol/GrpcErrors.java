@@ -158,7 +158,8 @@ public final class GrpcErrors {
         };
     }
 
-    private static @Nullable ErrorInfo errorInfo(Throwable thrown) {
+    /** Returns the details of a status exception, or null if it has none. */
+    public static @Nullable ErrorInfo errorInfo(Throwable thrown) {
         boolean hasStatus = thrown instanceof StatusRuntimeException || thrown instanceof StatusException;
         com.google.rpc.Status status = hasStatus ? StatusProto.fromThrowable(thrown) : null;
         if (status == null) {

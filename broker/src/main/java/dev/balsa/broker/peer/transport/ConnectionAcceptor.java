@@ -19,6 +19,9 @@ import java.util.function.IntConsumer;
 
 /** Accepts peer connections. A new connection replaces the previous one of the same broker and type. */
 final class ConnectionAcceptor implements BindableService {
+    /** A large entry takes up to a sixteenth of the heap, and every peer may send one at the same moment. */
+    static final int MAX_LARGE_ENTRIES = 4;
+
     private record Key(int brokerId, ConnectionType type) {}
 
     private final TransportDependencies dependencies;
@@ -73,6 +76,14 @@ final class ConnectionAcceptor implements BindableService {
             connection.close(stopping());
         }
         onPeerConnected.accept(brokerId);
+    }
+
+    /** Approximate: each network thread may exceed the limit by one. */
+    boolean hasCapacityForLargeEntry() {
+        long receiving = connections.values().stream()
+                .filter(InboundConnection::isReceivingLargeEntry)
+                .count();
+        return receiving < MAX_LARGE_ENTRIES;
     }
 
     void onClosed(InboundConnection connection) {

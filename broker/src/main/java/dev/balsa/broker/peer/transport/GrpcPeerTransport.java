@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * peer listener.
  */
 public final class GrpcPeerTransport implements PeerTransport {
-    private static final long MAINTENANCE_MS = 100;
 
     private final PeerAddresses addresses;
     private final TransportDependencies dependencies;
@@ -52,7 +51,16 @@ public final class GrpcPeerTransport implements PeerTransport {
             RandomGenerator random) {
         this.addresses = addresses;
         this.dependencies = new TransportDependencies(
-                self, admission, settings, clock, random, leaderships, channels, new TransportCounters(), scheduler);
+                self,
+                admission,
+                settings,
+                clock,
+                random,
+                leaderships,
+                channels,
+                new TransportCounters(),
+                new QueuedLargeEntries(),
+                scheduler);
         leaderships.addListener(this::onLeaderChange);
     }
 
@@ -67,13 +75,17 @@ public final class GrpcPeerTransport implements PeerTransport {
         ConnectionAcceptor accepting = new ConnectionAcceptor(dependencies, peerListener, this::onPeerConnected);
         acceptor = accepting;
         onAddressesChanged();
+        TransportSettings settings = dependencies.settings();
+        long intervalNanos = Math.min(
+                settings.handshakeTimeout().toNanos() / 4,
+                settings.idlePingInterval().toNanos() / 2);
         var _ = dependencies
                 .scheduler()
                 .scheduleWithFixedDelay(
                         () -> links.values().forEach(PeerLink::maintain),
-                        MAINTENANCE_MS,
-                        MAINTENANCE_MS,
-                        TimeUnit.MILLISECONDS);
+                        intervalNanos,
+                        intervalNanos,
+                        TimeUnit.NANOSECONDS);
         return accepting;
     }
 
@@ -135,6 +147,12 @@ public final class GrpcPeerTransport implements PeerTransport {
     public boolean isConnected(int brokerId) {
         PeerLink link = links.get(brokerId);
         return link != null && link.isUp();
+    }
+
+    /** The largest batch that a broker's memory allowed when it was last connected, or 0 if that is unknown. */
+    public int maxBatchBytes(int brokerId) {
+        PeerLink link = links.get(brokerId);
+        return link == null ? 0 : link.maxBatchBytes();
     }
 
     public TransportCounters counters() {

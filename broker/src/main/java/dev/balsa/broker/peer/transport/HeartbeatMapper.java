@@ -19,6 +19,9 @@ final class HeartbeatMapper {
     private static final int REQUEST_FIELDS = 4;
     private static final int RESPONSE_FIELDS = 5;
 
+    /** Shares a field with the {@linkplain DiskState#code disk state}. */
+    private static final int HAS_READERS_BIT = 64;
+
     private final PeerFrame.Builder frame;
     private Heartbeats.@Nullable Builder last;
 
@@ -42,7 +45,7 @@ final class HeartbeatMapper {
                     .addAnswered(response.term())
                     .addAnswered(response.round())
                     .addAnswered(response.durableIndex())
-                    .addAnswered(response.disk().code());
+                    .addAnswered(response.disk().code() | (response.hasReaders() ? HAS_READERS_BIT : 0));
             return true;
         }
         return false;
@@ -85,7 +88,8 @@ final class HeartbeatMapper {
                     toInt(wire.getAnswered(i + 1)),
                     wire.getAnswered(i + 2),
                     wire.getAnswered(i + 3),
-                    DiskState.ofCode(toInt(wire.getAnswered(i + 4))));
+                    DiskState.ofCode(toInt(wire.getAnswered(i + 4)) & ~HAS_READERS_BIT),
+                    (wire.getAnswered(i + 4) & HAS_READERS_BIT) != 0);
             messages.add(new GroupMessage(group(wire.getAnswered(i)), from, to, response));
         }
     }

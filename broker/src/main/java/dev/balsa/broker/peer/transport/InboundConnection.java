@@ -1,5 +1,7 @@
 package dev.balsa.broker.peer.transport;
 
+import dev.balsa.broker.replication.leadership.ElectionCauses;
+import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.proto.internal.v1.Heartbeats;
 import dev.balsa.proto.internal.v1.LaneRequest;
 import dev.balsa.proto.internal.v1.LaneResponse;
@@ -25,12 +27,19 @@ final class InboundConnection implements StreamObserver<LaneRequest> {
 
     private final ServerCallStreamObserver<LaneResponse> call;
     private final ConnectionAcceptor acceptor;
+    private final EntryAssembler largeEntries;
     private @Nullable PeerIdentity peer;
     private boolean isClosed;
 
     InboundConnection(ServerCallStreamObserver<LaneResponse> call, ConnectionAcceptor acceptor) {
         this.call = call;
         this.acceptor = acceptor;
+        this.largeEntries = new EntryAssembler(acceptor::hasCapacityForLargeEntry);
+    }
+
+    /** Thread-safe. */
+    boolean isReceivingLargeEntry() {
+        return largeEntries.isBusy();
     }
 
     @Override
@@ -108,7 +117,7 @@ final class InboundConnection implements StreamObserver<LaneRequest> {
         acceptor.counters().framesReceived.increment();
         List<GroupMessage> messages;
         try {
-            messages = decode(frame, sender);
+            messages = decode(largeEntries.accept(frame), sender);
         } catch (MalformedFrameException e) {
             acceptor.counters().badFrames.increment();
             LOG.log(
@@ -119,7 +128,14 @@ final class InboundConnection implements StreamObserver<LaneRequest> {
             return;
         }
         for (LeadershipClaim claim : frame.getClaimsList()) {
-            acceptor.leaderships().observe(new RaftGroupId(claim.getGroupId()), claim.getTerm(), sender.brokerId());
+            acceptor.leaderships()
+                    .announce(
+                            new RaftGroupId(claim.getGroupId()),
+                            new Leadership(
+                                    claim.getTerm(),
+                                    sender.brokerId(),
+                                    claim.getOutOfSyncList(),
+                                    ElectionCauses.decode(claim.getCause())));
         }
         if (messages.isEmpty()) {
             call.request(1);

@@ -2,6 +2,7 @@ package dev.balsa.broker.peer.transport;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.replication.leadership.ElectionCauses;
 import dev.balsa.common.net.ByteStrings;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
@@ -209,11 +210,13 @@ final class MessageMapper {
                 .setTerm(accepted.term())
                 .setSession(accepted.session())
                 .setDurableIndex(accepted.durableIndex())
+                .setHasReaders(accepted.hasReaders())
                 .build();
     }
 
     private static RaftMessage message(AppendAccepted wire) {
-        return new RaftMessage.AppendAccepted(wire.getTerm(), wire.getSession(), wire.getDurableIndex());
+        return new RaftMessage.AppendAccepted(
+                wire.getTerm(), wire.getSession(), wire.getDurableIndex(), wire.getHasReaders());
     }
 
     private static AppendRejected wire(RaftMessage.AppendRejected rejected) {
@@ -238,11 +241,14 @@ final class MessageMapper {
     }
 
     private static TimeoutNow wire(RaftMessage.TimeoutNow timeoutNow) {
-        return TimeoutNow.newBuilder().setTerm(timeoutNow.term()).build();
+        return TimeoutNow.newBuilder()
+                .setTerm(timeoutNow.term())
+                .setCause(ElectionCauses.encode(timeoutNow.reason()))
+                .build();
     }
 
     private static RaftMessage message(TimeoutNow wire) {
-        return new RaftMessage.TimeoutNow(wire.getTerm());
+        return new RaftMessage.TimeoutNow(wire.getTerm(), ElectionCauses.decode(wire.getCause()));
     }
 
     private static LeaderHint wire(RaftMessage.LeaderHint hint) {

@@ -7,6 +7,7 @@ import dev.balsa.common.tls.HandshakeErrors;
 import dev.balsa.proto.internal.v1.PeerFrame;
 import dev.balsa.proto.internal.v1.PeerHello;
 import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.runtime.GroupMessage;
 import io.grpc.Status;
 import java.lang.System.Logger.Level;
@@ -63,6 +64,7 @@ final class OutboundConnection implements PeerStream.Listener {
     private long nextWarningNanos;
     private String lastRejection = "";
     private volatile boolean isUp;
+    private volatile int peerMaxBatchBytes;
 
     OutboundConnection(int peerId, ConnectionType type, TransportDependencies dependencies, Listener listener) {
         TransportSettings settings = dependencies.settings();
@@ -75,7 +77,11 @@ final class OutboundConnection implements PeerStream.Listener {
                 settings.reconnectMin().toMillis(), settings.reconnectMax().toMillis(), dependencies.random());
         int maxBytes = type == ConnectionType.DATA ? settings.dataQueueBytes() : settings.controlQueueBytes();
         this.queue = new FrameQueue(
-                settings, dependencies.leaderships(), dependencies.self().brokerId(), maxBytes);
+                settings,
+                dependencies.leaderships(),
+                dependencies.self().brokerId(),
+                maxBytes,
+                dependencies.largeEntries());
     }
 
     ConnectionType type() {
@@ -86,16 +92,30 @@ final class OutboundConnection implements PeerStream.Listener {
         return isUp;
     }
 
+    /** The limit in the peer's last handshake, or 0. */
+    int peerMaxBatchBytes() {
+        return peerMaxBatchBytes;
+    }
+
     void send(List<GroupMessage> messages) {
         if (!isUp) {
             recordDrop(messages.size(), dependencies.counters().droppedNotConnected);
             return;
         }
         long bytes = 0;
+        Entry large = null;
         for (GroupMessage message : messages) {
-            bytes += MessageMapper.maxEncodedBytes(message.message());
+            bytes += FrameQueue.chargedBytes(message);
+            if (large == null) {
+                large = FrameQueue.largeEntry(message);
+            }
         }
-        if (!queue.tryReserve(bytes)) {
+        if ((large != null || bytes > dependencies.settings().dataQueueBytes()) && messages.size() > 1) {
+            // Together they might never fit, and Raft would send them together again.
+            messages.forEach(message -> send(List.of(message)));
+            return;
+        }
+        if (!(large == null ? queue.tryReserve(bytes) : queue.tryReserve(bytes, large))) {
             recordDrop(messages.size(), dependencies.counters().droppedQueueFull);
             return;
         }
@@ -156,7 +176,7 @@ final class OutboundConnection implements PeerStream.Listener {
         });
     }
 
-    /** Times out stalled handshakes and sends keepalive frames. Call it several times per second. */
+    /** Times out stalled handshakes and sends keepalive frames. Call it periodically. */
     void maintain() {
         tasks.execute(() -> {
             long now = dependencies.clock().nanos();
@@ -195,6 +215,7 @@ final class OutboundConnection implements PeerStream.Listener {
             if (rejection != null) {
                 onFailure(rejection);
             } else if (dependencies.admission().admits(hello)) {
+                peerMaxBatchBytes = hello.getMaxBatchBytes();
                 onEstablished();
             } else {
                 onFailure(PeerHandshake.NOT_ADMITTED);

@@ -11,4 +11,22 @@ public interface PeerAdmission {
 
     /** Returns whether the sender of a handshake is admitted. A rejected peer retries. */
     boolean admits(PeerHello hello);
+
+    /** Returns an admission that also adds this broker's batch limit to its handshakes. */
+    default PeerAdmission withMaxBatchBytes(int maxBytes) {
+        PeerAdmission admission = this;
+        return new PeerAdmission() {
+            @Override
+            public PeerHello stamp(PeerHello hello) {
+                return admission.stamp(hello).toBuilder()
+                        .setMaxBatchBytes(maxBytes)
+                        .build();
+            }
+
+            @Override
+            public boolean admits(PeerHello hello) {
+                return admission.admits(hello);
+            }
+        };
+    }
 }

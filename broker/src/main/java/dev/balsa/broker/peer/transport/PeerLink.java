@@ -1,12 +1,18 @@
 package dev.balsa.broker.peer.transport;
 
+import dev.balsa.broker.metadata.BatchLimit;
 import dev.balsa.common.net.Endpoint;
+import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
 import dev.balsa.raft.runtime.PeerListener;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -14,6 +20,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Owns both outbound connections to one peer and distinguishes a crashed peer from an unreachable one. */
 final class PeerLink implements OutboundConnection.Listener {
+    private static final System.Logger LOG = System.getLogger(PeerLink.class.getName());
+    /** A replica takes entries up to this multiple of its batch limit, since it needs fewer copies than a leader. */
+    private static final int CATCH_UP_FACTOR = 2;
+
+    private static final long WITHHOLD_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     /** Rate-limits drop reports, since each one is processed by every group shared with the peer. */
     private static final long REPORT_PAUSE_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -27,6 +39,8 @@ final class PeerLink implements OutboundConnection.Listener {
     private final AtomicBoolean isCrashReported = new AtomicBoolean();
     private final AtomicBoolean isDropUnreported = new AtomicBoolean();
     private final AtomicLong lastReportNanos;
+    /** The groups whose next entry exceeds the peer's memory, and since when. */
+    private final Map<RaftGroupId, Long> withheld = new ConcurrentHashMap<>();
 
     PeerLink(int peerId, TransportDependencies dependencies, PeerListener listener) {
         this.peerId = peerId;
@@ -54,7 +68,7 @@ final class PeerLink implements OutboundConnection.Listener {
                     > dependencies.settings().messageMaxBytes()) {
                 dependencies.counters().droppedTooLarge.increment();
                 onMessagesDropped(data);
-            } else {
+            } else if (!withholds(message)) {
                 (ConnectionType.of(message.message()) == ConnectionType.DATA ? forData : forControl).add(message);
             }
         }
@@ -64,6 +78,30 @@ final class PeerLink implements OutboundConnection.Listener {
         if (!forData.isEmpty()) {
             data.send(forData);
         }
+    }
+
+    int maxBatchBytes() {
+        return data.peerMaxBatchBytes();
+    }
+
+    /**
+     * An entry from before the peer became a replica, or got a smaller heap, could exhaust its memory at every start.
+     * The group's probes are withheld too, since each would make the leader read the entry again.
+     */
+    private boolean withholds(GroupMessage message) {
+        Entry large = FrameQueue.largeEntry(message);
+        if (large != null
+                && maxBatchBytes() > 0
+                && large.sizeBytes() - EntryFrame.HEADER_BYTES > CATCH_UP_FACTOR * maxBatchBytes()) {
+            withheld.put(message.group(), dependencies.clock().nanos());
+            dependencies.counters().droppedTooLarge.increment();
+            LOG.log(
+                    System.Logger.Level.ERROR,
+                    () -> "The replica of " + message.group() + " on broker " + peerId + " cannot catch up: "
+                            + BatchLimit.ofMemory(peerId, maxBatchBytes())
+                                    .describe(large.sizeBytes() - EntryFrame.HEADER_BYTES));
+        }
+        return message.message() instanceof RaftMessage.AppendEntries && withheld.containsKey(message.group());
     }
 
     /** Notes that messages were dropped before this link existed, to be reported once it connects. */
@@ -88,6 +126,7 @@ final class PeerLink implements OutboundConnection.Listener {
     void maintain() {
         control.maintain();
         data.maintain();
+        withheld.values().removeIf(sinceNanos -> dependencies.clock().nanos() - sinceNanos > WITHHOLD_NANOS);
         reportDrops(false);
     }
 
@@ -100,6 +139,8 @@ final class PeerLink implements OutboundConnection.Listener {
     public void onConnected(OutboundConnection connection) {
         if (connection.type() == ConnectionType.CONTROL) {
             isCrashReported.set(false);
+        } else {
+            withheld.clear();
         }
         // Raft must reset in-flight windows that still count dropped messages before it sends new ones.
         reportDrops(true);

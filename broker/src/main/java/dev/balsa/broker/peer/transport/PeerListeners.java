@@ -1,6 +1,9 @@
 package dev.balsa.broker.peer.transport;
 
 import dev.balsa.broker.security.ListenerTransport;
+import dev.balsa.broker.security.WrongPortLog;
+import dev.balsa.proto.internal.v1.ControllerServiceGrpc;
+import dev.balsa.proto.internal.v1.DiscoveryServiceGrpc;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
@@ -33,21 +36,26 @@ public final class PeerListeners {
 
     /**
      * @param tls null for plaintext
-     * @param executor runs all handlers except those of the Raft streams, produce and fetch, which only decode and
-     *     enqueue
+     * @param executor runs all handlers except those of the Raft streams, produce, fetch, probes and broker
+     *     heartbeats, which only decode and enqueue
      */
     public static NettyServerBuilder builder(
             InetSocketAddress address,
             @Nullable SslContext tls,
+            WrongPortLog wrongPorts,
             TransportSettings settings,
             EventLoops loops,
             Executor executor) {
         return ListenerTransport.builder(
-                        address, tls, new ReflectiveChannelFactory<>(loops.serverType()), MAX_FRAMES_PER_READ)
+                        address,
+                        tls,
+                        new ReflectiveChannelFactory<>(loops.serverType()),
+                        () -> wrongPorts.handler(WrongPortLog.Listener.PEER, tls != null),
+                        MAX_FRAMES_PER_READ)
                 .bossEventLoopGroup(loops.group())
                 .workerEventLoopGroup(loops.group())
                 .executor(executor)
-                .callExecutor(new DataPathOnEventLoop())
+                .callExecutor(new NonBlockingOnEventLoop())
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(settings.inboundMaxBytes())
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
@@ -58,17 +66,21 @@ public final class PeerListeners {
                 .keepAliveTimeout(settings.keepAliveTimeout().toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private static final class DataPathOnEventLoop implements ServerCallExecutorSupplier {
+    private static final class NonBlockingOnEventLoop implements ServerCallExecutorSupplier {
         private static final String RAFT_STREAM_METHOD =
                 PeerServiceGrpc.getLaneMethod().getFullMethodName();
+        private static final String HEARTBEAT_METHOD =
+                ControllerServiceGrpc.getBrokerHeartbeatMethod().getFullMethodName();
 
         @Override
         public <ReqT, RespT> @Nullable Executor getExecutor(ServerCall<ReqT, RespT> call, Metadata metadata) {
             MethodDescriptor<ReqT, RespT> method = call.getMethodDescriptor();
-            boolean isDataPath = method.getFullMethodName().equals(RAFT_STREAM_METHOD)
+            boolean isNonBlocking = method.getFullMethodName().equals(RAFT_STREAM_METHOD)
+                    || method.getFullMethodName().equals(HEARTBEAT_METHOD)
+                    || DiscoveryServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                     || ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                     || FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
-            return isDataPath ? Runnable::run : null;
+            return isNonBlocking ? Runnable::run : null;
         }
     }
 }

@@ -17,6 +17,7 @@ record TransportDependencies(
         LeadershipTable leaderships,
         RaftChannels channels,
         TransportCounters counters,
+        QueuedLargeEntries largeEntries,
         ScheduledExecutorService scheduler) {
     /** Has no effect once the transport is closed. */
     void schedule(long nanos, Runnable task) {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.peer.transport;
 
+import dev.balsa.common.record.RecordBatch;
 import java.time.Duration;
 
 /**
@@ -35,8 +36,8 @@ public record TransportSettings(
         Duration idlePingInterval,
         Duration keepAliveTime,
         Duration keepAliveTimeout) {
-    /** The largest batch (8 MiB) plus headers. */
-    private static final int LARGEST_MESSAGE_BYTES = (8 << 20) + (64 << 10);
+    /** The largest batch plus headers. */
+    private static final int LARGEST_MESSAGE_BYTES = RecordBatch.MAX_BYTES + (64 << 10);
 
     public static final TransportSettings DEFAULT = new TransportSettings(
             /* controlQueueBytes= */ 4 << 20,

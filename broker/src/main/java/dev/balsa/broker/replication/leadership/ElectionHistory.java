@@ -1,21 +1,30 @@
 package dev.balsa.broker.replication.leadership;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import java.time.InstantSource;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.function.Predicate;
 
 /**
- * Remembers the latest elections that a {@link LeadershipTable} has learned of. The first known leader of a group does
- * not count, since it may have been elected long before this broker started. Thread-safe.
+ * Remembers the latest elections that a {@link LeadershipTable} has learned of. The first known leader of a group
+ * counts only if the group is new, since it may have been elected long before this broker started. Thread-safe.
  */
 public final class ElectionHistory {
-    /** @param atMs in epoch milliseconds */
-    public record Change(long atMs, RaftGroupId group, int term, int previousLeaderId, int leaderId) {}
+    /**
+     * @param atMs in epoch milliseconds
+     * @param previousLeaderId {@link Leadership#UNKNOWN} for a new group
+     */
+    public record Change(
+            long atMs, RaftGroupId group, int term, int previousLeaderId, int leaderId, CampaignReason reason) {
+        Change withReason(CampaignReason announced) {
+            return new Change(atMs, group, term, previousLeaderId, leaderId, announced);
+        }
+    }
 
     /**
      * @param sinceMs when the history began, or the time of the last change that it discarded
@@ -23,12 +32,15 @@ public final class ElectionHistory {
      */
     public record Snapshot(long sinceMs, List<Change> changes) {}
 
+    private record Key(RaftGroupId group, int term) {}
+
     private final LeadershipTable table;
     private final InstantSource wallClock;
     private final int maxChanges;
     private final Map<RaftGroupId, Leadership> lastLeaders = new HashMap<>();
-    private final Deque<Change> changes = new ArrayDeque<>();
+    private final SequencedMap<Key, Change> changes = new LinkedHashMap<>();
     private long sinceMs;
+    private long firstNewGroup = Long.MAX_VALUE;
 
     /** The caller registers {@link #onChange} as a listener of the table. */
     public ElectionHistory(LeadershipTable table, InstantSource wallClock, int maxChanges) {
@@ -38,17 +50,35 @@ public final class ElectionHistory {
         sinceMs = wallClock.millis();
     }
 
+    /** Declares that the groups with this id or a higher one are created while this broker runs. */
+    public synchronized void expectNewGroupsFrom(long groupId) {
+        firstNewGroup = Math.min(firstNewGroup, groupId);
+    }
+
     public synchronized void onChange(RaftGroupId group) {
         Leadership current = table.leadership(group);
         if (current == null || !current.isKnown()) {
             return;
         }
         Leadership previous = lastLeaders.put(group, current);
-        if (previous != null && previous.term() < current.term()) {
-            changes.add(new Change(wallClock.millis(), group, current.term(), previous.brokerId(), current.brokerId()));
+        Key key = new Key(group, current.term());
+        if (previous == null ? group.value() >= firstNewGroup : previous.term() < current.term()) {
+            int previousId = previous == null ? Leadership.UNKNOWN : previous.brokerId();
+            changes.put(
+                    key,
+                    new Change(
+                            wallClock.millis(),
+                            group,
+                            current.term(),
+                            previousId,
+                            current.brokerId(),
+                            current.reason()));
             if (changes.size() > maxChanges) {
-                sinceMs = changes.remove().atMs();
+                sinceMs = changes.pollFirstEntry().getValue().atMs();
             }
+        } else {
+            // A follower can see its new leader before the claim that carries the reason.
+            changes.computeIfPresent(key, (_, change) -> change.withReason(current.reason()));
         }
     }
 
@@ -58,6 +88,6 @@ public final class ElectionHistory {
     }
 
     public synchronized Snapshot snapshot() {
-        return new Snapshot(sinceMs, List.copyOf(changes));
+        return new Snapshot(sinceMs, List.copyOf(changes.values()));
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.replication.leadership;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import java.util.List;
 import java.util.Map;
@@ -37,15 +38,24 @@ public final class LeadershipTable {
      * @return whether the table changed
      */
     public boolean observe(RaftGroupId group, int term, int brokerId) {
+        return observe(group, term, brokerId, CampaignReason.UNKNOWN);
+    }
+
+    /** Also records why the leader campaigned, which only the leader itself observes. */
+    public boolean observe(RaftGroupId group, int term, int brokerId, CampaignReason reason) {
         if (byGroup.size() >= maxGroups && !byGroup.containsKey(group)) {
             rejected.incrementAndGet();
             return false;
         }
-        Leadership observed = new Leadership(term, brokerId);
+        Leadership observed = new Leadership(term, brokerId, List.of(), reason);
         boolean[] changed = new boolean[1];
         byGroup.compute(group, (id, known) -> {
             changed[0] = isNewer(observed, known);
-            return changed[0] || known == null ? observed : known;
+            if (known == null) {
+                return observed;
+            }
+            // An election brings no replica back in sync.
+            return changed[0] ? new Leadership(term, brokerId, known.outOfSync(), reason) : known;
         });
         if (changed[0]) {
             version.incrementAndGet();
@@ -54,12 +64,25 @@ public final class LeadershipTable {
         return changed[0];
     }
 
+    /** Records a leader's announcement, unless a later term is known. Those of one term must arrive in order. */
+    public void announce(RaftGroupId group, Leadership claim) {
+        observe(group, claim.term(), claim.brokerId(), claim.reason());
+        Leadership known = byGroup.get(group);
+        if (known != null
+                && known.term() == claim.term()
+                && known.brokerId() == claim.brokerId()
+                && !known.equals(claim)
+                && byGroup.replace(group, known, claim)) {
+            listeners.forEach(listener -> listener.accept(group));
+        }
+    }
+
     /** Returns the group's last known leadership, or null. */
     public @Nullable Leadership leadership(RaftGroupId group) {
         return byGroup.get(group);
     }
 
-    /** A number that grows after every observed change. */
+    /** A number that grows after every change of a term or leader. */
     public long version() {
         return version.get();
     }

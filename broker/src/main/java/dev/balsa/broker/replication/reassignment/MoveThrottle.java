@@ -1,5 +1,7 @@
 package dev.balsa.broker.replication.reassignment;
 
+import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -7,6 +9,10 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.runtime.CatchUpThrottle;
 import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * This broker's budget for copying records to the new replicas of reassignments: a token bucket that all partitions
@@ -22,6 +28,7 @@ public final class MoveThrottle implements CatchUpThrottle {
     private static final double MAX_CREDIT_BYTES = 8 << 20;
 
     private final MetadataSource metadata;
+    private final int brokerId;
     private final MonotonicClock clock;
 
     /** Negative after a read that exceeded the budget. */
@@ -29,7 +36,8 @@ public final class MoveThrottle implements CatchUpThrottle {
 
     private long refilledNanos;
 
-    public MoveThrottle(MetadataSource metadata, MonotonicClock clock) {
+    public MoveThrottle(MetadataSource metadata, int brokerId, MonotonicClock clock) {
+        this.brokerId = brokerId;
         this.metadata = metadata;
         this.clock = clock;
         this.refilledNanos = clock.nanos();
@@ -38,9 +46,28 @@ public final class MoveThrottle implements CatchUpThrottle {
     @Override
     public boolean appliesTo(RaftGroupId group, ReplicaId learner) {
         MetadataImage image = metadata.image();
-        PartitionAssignment assignment =
-                image.membership().throttleBytesPerSecond() == 0 ? null : image.partition(group);
-        return assignment != null && !assignment.partition().currentBrokers().contains(learner.brokerId());
+        PartitionAssignment assignment = rate() == 0 ? null : image.partition(group);
+        return assignment != null
+                && isMoveTarget(group, learner)
+                && (image.membership().throttleBytesPerSecond() > 0 || isListed(image, assignment));
+    }
+
+    @Override
+    public boolean isMoveTarget(RaftGroupId group, ReplicaId replica) {
+        PartitionAssignment assignment = metadata.image().partition(group);
+        return assignment != null && !assignment.partition().currentBrokers().contains(replica.brokerId());
+    }
+
+    /** Kafka's reassignment tool lists the partitions to throttle in options of their topic (KIP-73). */
+    private static boolean isListed(MetadataImage image, PartitionAssignment assignment) {
+        Map<String, String> configs =
+                Objects.requireNonNull(image.topic(assignment.topicId())).configs();
+        String prefix = assignment.partition().partition() + ":";
+        return Stream.of(
+                        TopicOption.LEADER_REPLICATION_THROTTLED_REPLICAS,
+                        TopicOption.FOLLOWER_REPLICATION_THROTTLED_REPLICAS)
+                .map(option -> configs.getOrDefault(option.key(), ""))
+                .anyMatch(list -> list.equals("*") || list.startsWith(prefix) || list.contains("," + prefix));
     }
 
     @Override
@@ -64,7 +91,16 @@ public final class MoveThrottle implements CatchUpThrottle {
         balanceBytes = Math.min(balanceBytes + (double) bytes, rate() * BURST_SECONDS + MAX_CREDIT_BYTES);
     }
 
+    /** Returns the lowest of the configured rates in bytes per second, or 0 if there is none. */
     private double rate() {
-        return (double) metadata.image().membership().throttleBytesPerSecond();
+        MetadataImage image = metadata.image();
+        long rate = image.membership().throttleBytesPerSecond();
+        for (String name : List.of(DynamicOptions.LEADER_THROTTLE, DynamicOptions.FOLLOWER_THROTTLE)) {
+            String text = image.brokerConfig(brokerId, name);
+            if (text != null) {
+                rate = Math.clamp(Long.parseLong(text), 1, rate == 0 ? Long.MAX_VALUE : rate);
+            }
+        }
+        return (double) rate;
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.replication.reassignment;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.ChangeRejectReason;
 import dev.balsa.raft.core.PeerStatus;
@@ -78,7 +79,8 @@ public final class ReassignmentDriver {
             case ReassignmentPlanner.Step.Change(Configuration configuration) -> change(configuration);
             case ReassignmentPlanner.Step.TransferLeadership() ->
                 transferLeadership(
-                        LeaderBalancer.bestAvailable(target.replicas(), assignment.leaderPreference(), group.peers()));
+                        LeaderBalancer.bestAvailable(target.replicas(), assignment.leaderPreference(), group.peers()),
+                        CampaignReason.REASSIGNMENT);
         }
     }
 
@@ -94,10 +96,11 @@ public final class ReassignmentDriver {
 
     /** @return false if a transfer is due, whether it has begun or has to wait for other elections */
     private boolean balanceLeadership(RaftStatus status, TargetAssignment.Target target) {
-        ReplicaId successor = balancer.successor(
-                status, target.replicas(), assignment.leaderPreference(), group::peers, checkedNanos);
+        LeaderPreference preference = assignment.leaderPreference();
+        ReplicaId successor = balancer.successor(status, target.replicas(), preference, group::peers, checkedNanos);
         if (successor != null && group.tryReserveElection()) {
-            transferLeadership(successor);
+            boolean isDrained = preference.drained().contains(status.self().brokerId());
+            transferLeadership(successor, isDrained ? CampaignReason.DRAIN : CampaignReason.BALANCING);
         }
         return successor == null;
     }
@@ -134,9 +137,9 @@ public final class ReassignmentDriver {
     }
 
     /** @param successor null for the most up-to-date voter */
-    private void transferLeadership(@Nullable ReplicaId successor) {
+    private void transferLeadership(@Nullable ReplicaId successor, CampaignReason reason) {
         stepInFlight = true;
-        group.transfer(successor, new TransferCallback() {
+        group.transfer(successor, reason, new TransferCallback() {
             @Override
             public void onTransferred(int term) {
                 stepInFlight = false;

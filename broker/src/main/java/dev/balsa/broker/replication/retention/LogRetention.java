@@ -11,6 +11,7 @@ import dev.balsa.raft.runtime.RaftGroup;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,6 +27,9 @@ public final class LogRetention {
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final int MAX_FOLLOW_UPS = 2;
+
+    /** An idle leader skips this many checks if none would find work. A jump of the clock is noticed after them. */
+    private static final int LOOK_AHEAD_CHECKS = 30;
 
     /** Plans the control entries of compaction. */
     @FunctionalInterface
@@ -57,9 +61,13 @@ public final class LogRetention {
     private long lastPollNanos;
     private boolean hasPolled;
     private boolean isSettled;
+    private boolean isLeader;
     private boolean isConfirming;
     private long checkedNanos;
     private long awaitedIndex;
+
+    /** The stored index at which the last check found nothing to do in the look-ahead period, or -1. */
+    private long unexpiringIndex = -1;
 
     /** Checks that are due without waiting for the interval. */
     private int followUps;
@@ -87,17 +95,17 @@ public final class LogRetention {
         return isSettled;
     }
 
-    /**
-     * The time until the leader of a compacted partition has to check again, whose time limits must not depend on the
-     * number of idle partitions. Otherwise {@link Long#MAX_VALUE}.
-     */
+    /** The time until the leader has to check an unchanged log again; {@link Long#MAX_VALUE} for other replicas. */
     public long sleepNanos(long nowNanos) {
-        if (checkedPolicy == null
-                || checkedPolicy.compaction() == null
-                || group.status().role() != Role.LEADER) {
+        if (!isLeader) {
             return Long.MAX_VALUE;
         }
-        return Math.max(POLL_INTERVAL_NANOS, followUps > 0 ? 0 : checkedNanos + checkNanos - nowNanos);
+        if (checkedPolicy == null || followUps > 0) {
+            // The metadata change that supplies a missing policy wakes the replica.
+            return policy.get().isPresent() ? POLL_INTERVAL_NANOS : Math.max(POLL_INTERVAL_NANOS, checkNanos);
+        }
+        long intervalNanos = log.storedIndex() == unexpiringIndex ? LOOK_AHEAD_CHECKS * checkNanos : checkNanos;
+        return Math.max(POLL_INTERVAL_NANOS, checkedNanos + intervalNanos - nowNanos);
     }
 
     /**
@@ -133,6 +141,7 @@ public final class LogRetention {
         hasPolled = true;
         lastPollNanos = nowNanos;
         RaftStatus status = group.status();
+        isLeader = status.role() == Role.LEADER;
         // Wait until the previous control entries reach the segments, or they would be proposed again.
         boolean awaits = isConfirming || (status.term() == awaitedTerm && log.storedIndex() < awaitedIndex);
         isSettled = control.isIdle() && !awaits;
@@ -152,13 +161,14 @@ public final class LogRetention {
 
     private void check(RetentionPolicy current) {
         ClusterTime time = clock.now();
-        RetentionPlan plan = RetentionPlan.of(
-                log.retentionExtents(),
-                current,
-                log.startOffset(),
-                log.segmentBytes(),
-                time.expiryMs(current.retentionMs()),
-                time.plausibleUntilMs());
+        long storedIndex = log.storedIndex();
+        var extents = log.retentionExtents();
+        LongFunction<RetentionPlan> planAt = nowMs -> RetentionPlan.of(
+                extents, current, log.startOffset(), log.segmentBytes(), nowMs, time.plausibleUntilMs());
+        RetentionPlan plan = planAt.apply(time.expiryMs(current.retentionMs()));
+        RetentionPlan later =
+                planAt.apply(time.stampMs() + TimeUnit.NANOSECONDS.toMillis(LOOK_AHEAD_CHECKS * checkNanos));
+        unexpiringIndex = current.compaction() != null || later.rolls() || later.advancesLogStart() ? -1 : storedIndex;
         Compaction.Plan cleaning =
                 current.compaction() == null ? Compaction.Plan.NOTHING : compaction.plan(current.compaction(), time);
         if (plan.rolls() || cleaning.rolls()) {

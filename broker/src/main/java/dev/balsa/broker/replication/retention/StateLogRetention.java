@@ -44,6 +44,16 @@ public final class StateLogRetention implements ControlLog {
         pin.tick(nowNanos);
     }
 
+    /** Whether the last tick found nothing to wait for but the next check. */
+    public boolean isSettled() {
+        return retention.isSettled() && pin.isSettled();
+    }
+
+    /** As {@link LogRetention#sleepNanos}. */
+    public long sleepNanos(long nowNanos) {
+        return retention.sleepNanos(nowNanos);
+    }
+
     @Override
     public boolean isIdle() {
         return pendingToken == 0 && appendedIndex <= committedIndex;

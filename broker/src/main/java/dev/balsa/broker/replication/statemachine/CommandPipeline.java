@@ -133,7 +133,10 @@ final class CommandPipeline<S, C extends Request<?>, R> {
     private void decide(StateMachine.Round<S, C, R> round) {
         List<Response<S>> decided = new ArrayList<>();
         long bytes = 0;
-        while (!queue.isEmpty() && decided.size() < options.maxCommandsPerEntry() && bytes < MAX_BATCH_BYTES) {
+        while (!queue.isEmpty()
+                && decided.size() < options.maxCommandsPerEntry()
+                && bytes < MAX_BATCH_BYTES
+                && !round.isFull()) {
             C command = queue.remove();
             bytes += command.sizeBytes();
             try {
@@ -209,6 +212,12 @@ final class CommandPipeline<S, C extends Request<?>, R> {
             leader.tick(nowNanos);
         }
         decide();
+    }
+
+    long sleepNanos(long nowNanos) {
+        return leader != null && leader.isReady() && queue.isEmpty() && responses.isIdle()
+                ? leader.sleepNanos(nowNanos)
+                : 0;
     }
 
     void close(Failure redirect) {

@@ -93,6 +93,10 @@ final class PendingResponses<S> {
         });
     }
 
+    boolean isIdle() {
+        return pending.isEmpty() && !mustRetry;
+    }
+
     void sendConfirmed(Checkpoint<S> applied) {
         long index = applied.index();
         for (Pending<S> confirmed :

@@ -54,10 +54,12 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
         schedule();
     }
 
+    boolean hasWork() {
+        return isSnapshotDue.get() || applied.get().index() > store.checkpoint().index();
+    }
+
     void schedule() {
-        boolean hasWork = isSnapshotDue.get()
-                || applied.get().index() > store.checkpoint().index();
-        if (hasWork && isScheduled.compareAndSet(false, true)) {
+        if (hasWork() && isScheduled.compareAndSet(false, true)) {
             worker.execute(this::write);
         }
     }

@@ -74,8 +74,13 @@ public interface StateMachine<S, C extends Request<?>, R> {
         /** Runs side effects of committed records, before their responses are sent. */
         default void onCommit(List<R> records, S state) {}
 
-        /** Runs timers, once per Raft tick while {@link #isReady}. */
+        /** Runs timers, once per Raft tick while {@link #isReady}, or as rarely as {@link #sleepNanos} allows. */
         default void tick(long nowNanos) {}
+
+        /** The time for which {@link #tick} has no work unless an event occurs; 0 if it needs every tick. */
+        default long sleepNanos(long nowNanos) {
+            return Long.MAX_VALUE;
+        }
 
         /** The term has ended. Requests that this object has parked must fail with {@code redirect}. */
         default void close(Failure redirect) {}
@@ -90,6 +95,11 @@ public interface StateMachine<S, C extends Request<?>, R> {
          * @throws FailureException to reject the command; a rejection waits for the same confirmation
          */
         Consumer<S> decide(C command) throws FailureException;
+
+        /** Whether the round should end early, because its records are larger than its commands suggest. */
+        default boolean isFull() {
+            return false;
+        }
 
         /** Ends the round and returns the records to append, possibly none. */
         Batch<R> finish();

@@ -16,12 +16,14 @@ import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupListener;
 import dev.balsa.raft.runtime.GroupSnapshots;
+import dev.balsa.raft.runtime.NextTick;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -40,6 +42,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class StateMachineRuntime<S, C extends Request<?>, R> implements GroupListener {
     private static final Logger LOG = LoggerFactory.getLogger(StateMachineRuntime.class);
+
+    /** Exceeds the poll intervals of reassignment and retention, which settle only in a tick in which all are due. */
+    private static final long SETTLE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_100);
 
     /**
      * Settings of one kind of state machine.
@@ -79,6 +84,7 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
 
     private @Nullable CommandPipeline<S, C, R> pipeline;
     private boolean isHalted;
+    private boolean isSavedAndEvicted;
     private volatile Checkpoint<S> applied;
     private volatile RaftStatus status;
     private volatile int leadingTerm;
@@ -322,8 +328,32 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
         evict();
     }
 
+    @Override
+    public boolean mayQuiesce() {
+        return true;
+    }
+
+    @Override
+    public boolean isPaced() {
+        return false;
+    }
+
+    @Override
+    public NextTick nextTick(long nowNanos) {
+        long timerNanos = pipeline == null ? Long.MAX_VALUE : pipeline.sleepNanos(nowNanos);
+        if (timerNanos == 0 || !isSavedAndEvicted) {
+            return NextTick.NOW;
+        }
+        long pollNanos =
+                reassignment.isSettled() && retention.isSettled() ? retention.sleepNanos(nowNanos) : SETTLE_NANOS;
+        return new NextTick(Math.min(timerNanos, pollNanos), /* isIdle= */ false, /* isPolled= */ false);
+    }
+
     private void evict() {
+        // Read first: a checkpoint that completes later may allow another eviction.
+        boolean isSaved = !checkpointer.hasWork();
         UnaryOperator<S> eviction = store.eviction(state());
+        isSavedAndEvicted = isSaved && eviction == null;
         if (eviction != null) {
             applied = new Checkpoint<>(applied.index(), eviction.apply(state()));
             if (pipeline != null) {

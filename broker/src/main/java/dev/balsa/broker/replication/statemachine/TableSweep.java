@@ -43,6 +43,11 @@ public final class TableSweep<V, Q> {
         this.dueNanos = nowNanos + pauseNanos(expiryMs, 0);
     }
 
+    /** The time until the next step; 0 if one is due or running. */
+    public long sleepNanos(long nowNanos) {
+        return Math.max(0, dueNanos - nowNanos);
+    }
+
     public boolean isDue(long nowNanos) {
         return !isReading && nowNanos - dueNanos >= 0;
     }

@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
  * The broker's RocksDB state store. The WAL is disabled, because the Raft logs serve that purpose and every batch
  * includes its applied index. Flushes are atomic across column families, so a crash preserves a prefix of the writes.
  *
- * <p>Calling a closed RocksDB segfaults, so operations hold a read lock and {@link #close} takes the write lock.
+ * <p>RocksDB must not be used once closed, so operations hold a read lock and {@link #close} takes the write lock.
  */
 public final class RocksStateStore implements StateStore {
     private static final Logger LOG = LoggerFactory.getLogger(RocksStateStore.class);

@@ -1,8 +1,10 @@
 package dev.balsa.broker.security.access;
 
+import dev.balsa.broker.error.FailureException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.util.Arrays;
 import javax.crypto.Mac;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
@@ -26,6 +28,14 @@ public enum ScramMechanism {
     /** The name in SASL, such as {@code SCRAM-SHA-256}. */
     public String saslName() {
         return "SCRAM-" + digest;
+    }
+
+    /** @throws FailureException {@code INVALID_REQUEST} unless a mechanism has this {@link #saslName} */
+    public static ScramMechanism ofSaslName(String name) throws FailureException {
+        return Arrays.stream(values())
+                .filter(mechanism -> mechanism.saslName().equals(name))
+                .findAny()
+                .orElseThrow(() -> Names.invalid("the mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512"));
     }
 
     int keyBytes() {

@@ -2,8 +2,10 @@ package dev.balsa.broker.security.access;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The users, ACLs and quotas of the metadata image. Immutable; unrelated metadata changes keep the same instance. */
@@ -14,6 +16,8 @@ public final class SecurityImage {
 
     /** Built on first use, since most images of a log replay are never queried. Racing threads build equal ones. */
     private volatile @Nullable AclIndex index;
+
+    private volatile @Nullable Map<QuotaEntity, Quota> quotasByEntity;
 
     /** @param entries by key; must not be modified afterwards */
     public SecurityImage(NavigableMap<String, SecurityEntry> entries) {
@@ -30,8 +34,8 @@ public final class SecurityImage {
         return (ScramUser) entries.get(ScramUser.KEY_PREFIX + name);
     }
 
-    public @Nullable Quota quota(String principal) {
-        return (Quota) entries.get(Quota.KEY_PREFIX + principal);
+    public @Nullable Quota quota(QuotaEntity entity) {
+        return (Quota) entries.get(Quota.KEY_PREFIX + entity.key());
     }
 
     public List<ScramUser> users() {
@@ -67,14 +71,23 @@ public final class SecurityImage {
         return index().hasAllowOnAny(principal, host, operation, type);
     }
 
-    /** Returns the principal's own rate, otherwise the default one, otherwise 0 for no limit. */
-    public long bytesPerSecond(String principal, Quota.Direction direction) {
-        if (entries.isEmpty()) {
-            return 0;
+    /** Returns the most specific quota that gives the client a rate in this direction, or null for no limit. */
+    public @Nullable Quota applicableQuota(String user, String clientId, Quota.Direction direction) {
+        Map<QuotaEntity, Quota> byEntity = quotasByEntity;
+        if (byEntity == null) {
+            byEntity = quotas().stream().collect(Collectors.toMap(Quota::entity, quota -> quota));
+            quotasByEntity = byEntity;
         }
-        Quota own = quota(principal);
-        Quota applicable = own != null && own.bytesPerSecond(direction) > 0 ? own : quota(Principal.WILDCARD);
-        return applicable == null ? 0 : applicable.bytesPerSecond(direction);
+        if (byEntity.isEmpty()) {
+            return null;
+        }
+        for (QuotaEntity entity : QuotaEntity.covering(user, clientId)) {
+            Quota quota = byEntity.get(entity);
+            if (quota != null && quota.bytesPerSecond(direction) > 0) {
+                return quota;
+            }
+        }
+        return null;
     }
 
     /** Whether this is the same instance, which shows cheaply that nothing has changed. */

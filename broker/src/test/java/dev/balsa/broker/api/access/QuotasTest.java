@@ -9,8 +9,10 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.broker.security.access.Quota;
+import dev.balsa.broker.security.access.QuotaEntity;
 import dev.balsa.broker.testing.TestContext;
 import java.util.Comparator;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -66,6 +68,54 @@ class QuotasTest {
         image = MetadataImage.EMPTY;
         runFor(SECOND);
         assertTrue(paid.resultNow());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'',,true,false", ",'',false,true", "'','',false,false"})
+    void clientsShareABucketIfTheyAgreeInThePartsOfTheEntity(
+            String user, String clientId, boolean byUser, boolean byClientId) {
+        limit(new QuotaEntity(user, clientId, null));
+        meter("a", "c").charge(2 * RATE);
+
+        assertEquals(SECOND, meter("a", "c").delayNanos());
+        assertEquals(byUser, meter("a", "other").delayNanos() > 0);
+        assertEquals(byClientId, meter("other", "c").delayNanos() > 0);
+    }
+
+    @Test
+    void clientIdsBeyondTheLimitShareABucketUntilOthersHavePaid() {
+        limit(new QuotaEntity(null, QuotaEntity.DEFAULT, null));
+        for (int id = 0; id < Quotas.MAX_BUCKETS; id++) {
+            meter("a", "c" + id).charge(2 * RATE);
+        }
+        meter("a", "excess").charge(10 * RATE);
+        assertEquals(9 * SECOND, meter("a", "new").delayNanos());
+        assertEquals(SECOND, meter("a", "c0").delayNanos());
+
+        runFor(2 * SECOND);
+        assertEquals(0, meter("a", "new").delayNanos());
+    }
+
+    @Test
+    void aSweepGrantsNoSecondBurst() {
+        for (int user = 0; user < Quotas.MAX_BUCKETS / 2; user++) {
+            meter("u" + user, "").charge(2 * RATE);
+        }
+        runFor(SECOND);
+        meter("u0", "").charge(RATE);
+        assertEquals(SECOND, meter("u0", "").delayNanos());
+    }
+
+    private void limit(QuotaEntity entity) {
+        var quota = new Quota(entity, Map.of(Quota.Direction.PRODUCE.key(), (double) RATE));
+        image = new ImageBuilder(MetadataImage.EMPTY)
+                .apply(new MetadataRecord.SecurityChanged(quota, false))
+                .image();
+    }
+
+    private Quotas.Meter meter(String user, String clientId) {
+        return quotas.meter(
+                TestContext.forwarded(Principal.user(user)).withClientId(clientId), Quota.Direction.PRODUCE);
     }
 
     private void send(long bytes) {

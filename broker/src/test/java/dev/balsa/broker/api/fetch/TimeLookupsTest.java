@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.Timeouts;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.api.routing.PartitionRouter;
 import dev.balsa.broker.error.FailureException;
@@ -30,7 +31,9 @@ class TimeLookupsTest implements LeaderLookup {
             world.clock,
             Runnable::run,
             OpenAccess.control(),
-            OpenAccess.quotas());
+            OpenAccess.quotas(),
+            Interception.NONE,
+            new FetchSessions(0, () -> 1, world.clock, (_, _) -> {}));
     private final TestContext greedy = new TestContext();
 
     @BeforeEach

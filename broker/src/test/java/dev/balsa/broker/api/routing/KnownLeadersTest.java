@@ -1,12 +1,16 @@
 package dev.balsa.broker.api.routing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -62,6 +66,31 @@ class KnownLeadersTest {
         leaders.onRequested(Objects.requireNonNull(image.topic("t")));
 
         assertEquals(List.of(group(0), group(2), group(3)), needed);
+    }
+
+    @Test
+    void anUnreachableBrokerHasFailedOverOnceItsCoordinatorsHaveSuccessors() {
+        UUID id = new UUID(2, 2);
+        ImageBuilder builder = new ImageBuilder(MetadataImage.EMPTY);
+        List<ReplicaId> replicas = new ArrayList<>();
+        for (int broker = 1; broker <= 3; broker++) {
+            replicas.add(new ReplicaId(broker, id));
+            builder.apply(
+                    new MetadataRecord.BrokerRegistered(new BrokerRegistration(broker, id, "a:1", "a:2", "", false)));
+        }
+        MetadataImage cluster = builder.apply(new MetadataRecord.TopicCreated("__transactions", id, 3, new TreeMap<>()))
+                .apply(new MetadataRecord.PartitionCreated(id, new PartitionImage(0, group(2), replicas)))
+                .image();
+        var inMajority = new KnownLeaders(() -> cluster, table, _ -> false, broker -> broker != 2, needed::add);
+        var cutOff = new KnownLeaders(() -> cluster, table, _ -> false, broker -> broker == 1, needed::add);
+
+        assertFalse(inMajority.hasFailedOver(2), "it still leads");
+        table.observe(group(2), 2, Leadership.UNKNOWN);
+        assertFalse(inMajority.hasFailedOver(2), "the election has not ended");
+        table.observe(group(2), 2, 1);
+        assertTrue(inMajority.hasFailedOver(2));
+        assertFalse(inMajority.hasFailedOver(3));
+        assertFalse(cutOff.hasFailedOver(2));
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.routing.InternalTopic;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.coordinator.transaction.StoredTransactions;
@@ -77,7 +78,15 @@ class TransactionListingTest {
                 startCoordinator(),
                 metadata,
                 () -> fail("a listing needs no producer id"));
-        api = new TransactionApi(router, metadata, null, Runnable::run, clock, OpenAccess.control());
+        api = new TransactionApi(
+                router,
+                metadata,
+                null,
+                Runnable::run,
+                clock,
+                () -> Instant.EPOCH,
+                OpenAccess.control(),
+                Interception.NONE);
     }
 
     @Test
@@ -117,7 +126,7 @@ class TransactionListingTest {
                         Runnable::run,
                         () -> Instant.ofEpochMilli(clock.millis()),
                         clock,
-                        (_, _, _) -> {},
+                        (_, _, _, _) -> {},
                         _ -> new NoReassignment(),
                         new TestRetention().dependencies(clock),
                         Assertions::fail));

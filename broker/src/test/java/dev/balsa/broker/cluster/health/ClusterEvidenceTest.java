@@ -62,7 +62,7 @@ class ClusterEvidenceTest {
     }
 
     private static BrokerReport.Replica follower(int term, long commitIndex, @Nullable String haltReason) {
-        return new BrokerReport.Replica(false, term, commitIndex, 0, 7, true, 3, false, haltReason, List.of());
+        return new BrokerReport.Replica(false, term, commitIndex, 0, 7, true, 3, false, haltReason, List.of(), 0);
     }
 
     private void addBroker(ReplicaId id) {
@@ -108,7 +108,7 @@ class ClusterEvidenceTest {
     }
 
     private static BrokerReport.Replica leader(boolean waiting, Progress... progress) {
-        return new BrokerReport.Replica(true, 2, 10, 0, 7, true, 3, waiting, null, List.of(progress));
+        return new BrokerReport.Replica(true, 2, 10, 0, 7, true, 3, waiting, null, List.of(progress), 0);
     }
 
     private ClusterEvidence evidence(Map<RaftGroupId, PartitionEvidence> earlier) {
@@ -188,7 +188,7 @@ class ClusterEvidenceTest {
     @Test
     void wipedBrokerThatHasNotRegisteredYet() {
         replaceReport(new ReplicaId(3, new UUID(9, 9)), false, 0, OPEN);
-        assertProblems("broker 3 has not registered", "lost replicas on broker 3: __metadata-0, t-0");
+        assertProblems("broker 3 has not registered", "lost replicas on broker 3: t-0, __metadata-0");
     }
 
     @Test
@@ -266,7 +266,7 @@ class ClusterEvidenceTest {
             addBroker(new ReplicaId(broker, new UUID(9, broker)));
             report(broker)
                     .replicas()
-                    .put(GROUP, new BrokerReport.Replica(false, 0, 0, 0, 0, false, 0, false, null, List.of()));
+                    .put(GROUP, new BrokerReport.Replica(false, 0, 0, 0, 0, false, 0, false, null, List.of(), 0));
         }
         assertLeaderless(Availability.MAJORITY_GONE);
     }

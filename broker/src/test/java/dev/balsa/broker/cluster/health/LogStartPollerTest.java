@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class LogStartPollerTest {
     private static BrokerReport.Replica oneOfThree(int term, long logStartOffset, boolean isVoter) {
-        return new BrokerReport.Replica(false, term, 100, logStartOffset, 100, isVoter, 3, false, null, List.of());
+        return new BrokerReport.Replica(false, term, 100, logStartOffset, 100, isVoter, 3, false, null, List.of(), 0);
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.balsa.broker.cluster.health;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.PeerStatus;
 import dev.balsa.raft.core.RaftStatus;
@@ -38,7 +39,8 @@ class ReplicationProbeTest {
                 tick,
                 tick,
                 true,
-                configuration);
+                configuration,
+                CampaignReason.UNKNOWN);
         PeerStatus peer = new PeerStatus(
                 FOLLOWER, PeerStatus.MemberType.VOTER, matchIndex, ticksSinceContact, false, false, replicating, true);
         return probe.sample(status, List.of(peer)).getLast().caughtUp();

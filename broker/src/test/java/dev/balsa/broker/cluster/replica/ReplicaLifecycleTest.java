@@ -32,6 +32,7 @@ import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
 import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.testing.ManualClock;
@@ -122,8 +123,8 @@ class ReplicaLifecycleTest {
                     new PartitionDependencies(
                             System::nanoTime,
                             producers,
-                            (group, term, leader) -> {},
-                            Runnable::run,
+                            (group, term, leader, _) -> {},
+                            ReadPools.of(Runnable::run),
                             group -> new NoReassignment(),
                             group -> ReplicaFixture.DEFAULT_POLICY,
                             new TestRetention().dependencies(new ManualClock()),
@@ -138,7 +139,7 @@ class ReplicaLifecycleTest {
                             Runnable::run,
                             InstantSource.system(),
                             System::nanoTime,
-                            (group, term, leader) -> {},
+                            (group, term, leader, _) -> {},
                             group -> new NoReassignment(),
                             new TestRetention().dependencies(new ManualClock()),
                             fatal::add));

@@ -153,6 +153,19 @@ class TransactionCoordinatorTest {
     }
 
     @Test
+    void sleepsOnlyWithoutOpenTransactionsAndMarkers() {
+        tick(2_000);
+        assertEquals(0, replica.raft.nextTick(clock).delayNanos());
+        execute(new TransactionRequest.End(first, true, false));
+        tick(2_000);
+        assertEquals(0, replica.raft.nextTick(clock).delayNanos());
+
+        sent.forEach(marker -> marker.result().complete(null));
+        tick(2_000);
+        assertTrue(replica.raft.nextTick(clock).delayNanos() > 0);
+    }
+
+    @Test
     void timeoutIgnoresTheWallClock() {
         clock.setWallMs(clock.millis() + DAY_MS);
         tick(TIMEOUT_MS - 100);
@@ -244,7 +257,7 @@ class TransactionCoordinatorTest {
         for (long ms = 0; ms < forMs; ms += 50) {
             replica.raft.run();
             clock.advanceMs(50);
-            replica.raft.tick(clock);
+            replica.raft.tickIfDue(clock);
             replica.raft.commitAll();
         }
     }
@@ -282,7 +295,7 @@ class TransactionCoordinatorTest {
                             Runnable::run,
                             () -> Instant.ofEpochMilli(clock.millis()),
                             clock,
-                            (_, _, _) -> {},
+                            (_, _, _, _) -> {},
                             _ -> new NoReassignment(),
                             new TestRetention().dependencies(clock),
                             Assertions::fail));

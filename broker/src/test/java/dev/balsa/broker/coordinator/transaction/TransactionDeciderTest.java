@@ -62,6 +62,7 @@ class TransactionDeciderTest {
         assertFails(ErrorReason.INVALID_TRANSACTION_STATE, () -> register(first, 7));
         assertFails(ErrorReason.INVALID_TRANSACTION_STATE, () -> init("a"));
         decide(new TransactionRequest.TimeOut(ID, number));
+        decide(new TransactionRequest.Abort(ID, OptionalLong.of(number)));
         assertEquals(before, state);
     }
 
@@ -174,8 +175,8 @@ class TransactionDeciderTest {
         register(original, 5);
         assertEquals(original, identity(begin(FIRST)));
 
-        assertEquals(new Written(List.of(7L), false), finish(original, FIRST, List.of(7L)));
-        Written duplicate = new Written(List.of(7L), true);
+        assertEquals(new Written(List.of(7L), List.of(), false), finish(original, FIRST, List.of(7L)));
+        Written duplicate = new Written(List.of(7L), List.of(), true);
         assertEquals(duplicate, finish(original, FIRST, null));
         assertEquals(duplicate, begin(FIRST));
         assertFails(ErrorReason.SEQUENCE_REUSED, () -> begin(new WriteRequestId(1, "b")));
@@ -188,6 +189,20 @@ class TransactionDeciderTest {
     }
 
     @Test
+    void attemptsThatSplitDifferentlyShareNoTransactionButCommitOnce() throws Exception {
+        WriteRequestId narrow = new WriteRequestId(1, "a", List.of(1));
+        WriteRequestId wide = new WriteRequestId(1, "a", List.of(2));
+        TransactionIdentity original = identity(begin(narrow));
+        TransactionIdentity replacement = identity(begin(wide));
+        assertEquals(new Done(false), finish(original, narrow, List.of(0L)));
+        finish(replacement, wide, List.of(1L, 0L));
+
+        Written duplicate = new Written(List.of(1L, 0L), List.of(2), true);
+        assertEquals(duplicate, finish(original, narrow, List.of(0L)));
+        assertEquals(duplicate, begin(narrow));
+    }
+
+    @Test
     void writeWithOtherContentReplacesAnUncommittedOne() throws Exception {
         TransactionIdentity original = identity(begin(FIRST));
         register(original, 5);
@@ -196,7 +211,7 @@ class TransactionDeciderTest {
 
         assertEquals(new Done(false), finish(original, FIRST, List.of(0L)));
         assertFalse(markers().getFirst().isCommit());
-        assertEquals(new Written(List.of(1L), false), finish(replacement, other, List.of(1L)));
+        assertEquals(new Written(List.of(1L), List.of(), false), finish(replacement, other, List.of(1L)));
     }
 
     @Test

@@ -17,11 +17,12 @@ import org.junit.jupiter.api.Test;
 /** Inbound backpressure and the eviction of stalled connections. */
 class ReadThrottleTest {
     private static final int LIMIT = 10 << 20;
+    private static final int RESPONSE_LIMIT = 4 << 20;
     private static final int PART = 1 << 20;
 
     private final AtomicLong nanos = new AtomicLong(1);
     private final ClientConnections connections =
-            new ClientConnections(nanos::get, ClientMemory.of(LIMIT, LIMIT, LIMIT), LIMIT);
+            new ClientConnections(nanos::get, ClientMemory.of(LIMIT, RESPONSE_LIMIT, LIMIT), LIMIT);
 
     /** A connection, and one call on it whose message comes in parts. */
     private final class Client {
@@ -118,8 +119,23 @@ class ReadThrottleTest {
         clients(9, PART);
         Client greedy = new Client();
         greedy.sends(4 * PART);
+        assertTrue(greedy.channel.isOpen(), "one message may be larger");
+        greedy.finishes();
+        greedy = new Client();
+        greedy.call.inboundWireSize(4 * PART);
+        greedy.beginsAnother(3 * PART);
         assertFalse(greedy.channel.isOpen());
         assertTrue(new Client().isRead());
+    }
+
+    @Test
+    void largeMessageThatWaitsForAThreadIsNoReasonForEviction() {
+        clients(9, PART);
+        Client client = new Client();
+        client.call.parseLater();
+        client.call.inboundWireSize(4 * PART);
+        client.finishes();
+        assertTrue(client.channel.isOpen());
     }
 
     @Test
@@ -211,7 +227,7 @@ class ReadThrottleTest {
     void stalledReaderIsEvictedWhenResponseMemoryRunsOut() {
         Client reader = new Client();
         Client sleeper = new Client();
-        assertTrue(sleeper.call.memory().reserveResponse(LIMIT));
+        assertTrue(sleeper.call.memory().reserveResponse(RESPONSE_LIMIT));
         sleeper.call.setStalled(true);
         advanceSeconds(11);
         assertTrue(sleeper.channel.isOpen(), "no reservation has failed yet");
@@ -229,10 +245,10 @@ class ReadThrottleTest {
         Client greedy = new Client();
         assertTrue(slow.call.memory().reserveResponse(10_000));
         slow.call.setStalled(true);
-        assertTrue(greedy.call.memory().reserveResponse(LIMIT / 2 - 10_000));
+        assertTrue(greedy.call.memory().reserveResponse(RESPONSE_LIMIT / 2 - 10_000));
         greedy.call.setStalled(true);
         advanceSeconds(11);
-        assertFalse(new Client().call.memory().reserveResponse(LIMIT));
+        assertFalse(new Client().call.memory().reserveResponse(RESPONSE_LIMIT));
         advanceSeconds(1);
         slow.isRead();
         greedy.isRead();

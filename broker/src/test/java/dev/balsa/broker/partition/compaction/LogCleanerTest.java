@@ -15,6 +15,8 @@ import dev.balsa.log.CompactedFile;
 import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.crash.DiskOperation;
 import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.log.schedule.BackgroundScheduler;
+import dev.balsa.log.schedule.BackgroundTask;
 import dev.balsa.raft.RaftGroupId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -40,8 +42,9 @@ class LogCleanerTest {
     private final ManualClock clock = new ManualClock();
     private final ManualExecutor thread = new ManualExecutor();
     private final List<String> fatalErrors = new ArrayList<>();
-    private final LogCleaner cleaner =
-            new LogCleaner(new CleanerSettings(1 << 16, MIB, 0), thread, clock, clock, () -> 1, fatalErrors::add);
+    private final BackgroundScheduler scheduler = new BackgroundScheduler(clock);
+    private final LogCleaner cleaner = new LogCleaner(
+            new CleanerSettings(1 << 16, MIB, 0), thread, scheduler, clock, clock, () -> 1, fatalErrors::add);
     private final Replica replica = new Replica(1);
     private final PrefixStore files = replica.log.compacted();
 
@@ -54,6 +57,40 @@ class LogCleanerTest {
         assertEquals(0, cleaner.stats().passes());
         thread.runFor(1_000);
         assertEquals(32, files.prefix().cleanOffset());
+    }
+
+    @Test
+    void aPassYieldsToWritesAndStillEnds() {
+        exhaustShare();
+        replica.write(4, 10);
+        cleaner.submit(replica);
+        thread.runFor(400);
+        assertEquals(0, cleaner.stats().readBytes());
+        thread.runFor(400);
+        assertEquals(4, files.prefix().cleanOffset());
+    }
+
+    @Test
+    void compactionDoesNotYieldWhileItIsBehindTheWrites() {
+        exhaustShare();
+        replica.write(4, 10);
+        cleaner.submit(replica);
+        thread.runFor(400);
+        replica.write(4, 10);
+        exhaustShare();
+        thread.runFor(200);
+        assertEquals(8, files.prefix().cleanOffset());
+
+        replica.write(4, 10);
+        cleaner.submit(replica);
+        thread.runFor(200);
+        assertEquals(8, files.prefix().cleanOffset());
+    }
+
+    /** Pauses compaction for the next 500 ms. */
+    private void exhaustShare() {
+        scheduler.beginWrite();
+        scheduler.onStep(BackgroundTask.COMPACTION, clock.nanos(), 1 << 30, false);
     }
 
     @Test
@@ -161,7 +198,8 @@ class LogCleanerTest {
         }
 
         void write(int records, int valueBytes) {
-            for (int offset = 0; offset < records; offset++) {
+            long endOffset = log.storedOffset() + records;
+            for (long offset = log.storedOffset(); offset < endOffset; offset++) {
                 RecordBatchBuilder batch = new RecordBatchBuilder(valueBytes + 256);
                 batch.append(0, UTF_8.encode("k" + offset), ByteBuffer.allocate(valueBytes), List.of());
                 log.store(List.of(EntryFrame.data(offset + 1, 1, offset, 1, 0, 0, batch.build(ProducerStamp.NONE))));

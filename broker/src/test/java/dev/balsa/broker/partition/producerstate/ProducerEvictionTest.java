@@ -27,6 +27,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -85,6 +86,27 @@ class ProducerEvictionTest {
                 ErrorReason.OUT_OF_ORDER_SEQUENCE, write(leader, 1, 2).failure().reason());
         assertFalse(write(leader, 1, 1).appended().duplicate());
         assertTrue(write(leader, 1, 0).appended().duplicate(), "the earlier batch is kept");
+    }
+
+    @Test
+    void listingIsBoundedButHasEveryOpenTransaction() {
+        ReplicaFixture leader = filledLeader(Long.MAX_VALUE);
+        long transactional = PRODUCERS + 1;
+        leader.produce(Batches.transactional(transactional, 0, 0), Acks.QUORUM);
+        leader.group.commitAll();
+        states.hold(true);
+        write(leader, 1, 1).appended();
+        write(leader, 1, 2).appended();
+
+        for (int maxIdle : List.of(1, PRODUCERS - 1, PRODUCERS)) {
+            var listing = leader.replica.listProducers(maxIdle, false);
+            leader.runColdReads();
+            Map<Long, ProducerState> listed = listing.resultNow().states();
+            assertEquals(maxIdle + 1, listed.size());
+            assertEquals(maxIdle < PRODUCERS, listing.resultNow().isTruncated());
+            assertTrue(listed.containsKey(transactional));
+            assertEquals(2, listed.get(1L).last().lastSequence(), "the heap overrides the store");
+        }
     }
 
     @Test

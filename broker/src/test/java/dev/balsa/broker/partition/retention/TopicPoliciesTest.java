@@ -7,6 +7,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.metadata.TopicDefaultsCache;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -26,8 +27,10 @@ class TopicPoliciesTest {
     private static final RetentionPolicy STATE_LOG_POLICY = new RetentionPolicy(-1, 1, 1 << 20, 1);
 
     private MetadataImage image = MetadataImage.EMPTY;
-    private final TopicPolicies policies =
-            new TopicPolicies(() -> image, new TopicDefaults(3 << 20, 1 << 20), STATE_LOG_POLICY);
+    private final TopicPolicies policies = new TopicPolicies(
+            () -> image,
+            new TopicDefaultsCache(current -> TopicDefaults.of(current, 1, Map.of("segment.bytes", "3145728"))),
+            STATE_LOG_POLICY);
 
     private void apply(MetadataRecord... records) {
         image = new ImageBuilder(image).applyAll(List.of(records)).image();
@@ -61,7 +64,7 @@ class TopicPoliciesTest {
 
     @Test
     void internalTopicsUseStateLogPolicy() {
-        create("__offsets", Map.of("retention.ms", "1"));
+        create("__groups", Map.of("retention.ms", "1"));
         assertEquals(Optional.of(STATE_LOG_POLICY), policies.of(GROUP).get());
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.proto.internal.v1.AppendRequest;
+import dev.balsa.proto.internal.v1.EntryPart;
 import dev.balsa.proto.internal.v1.GroupMessage;
 import dev.balsa.proto.internal.v1.LaneRequest;
 import dev.balsa.proto.internal.v1.LaneResponse;
@@ -19,6 +20,8 @@ import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -93,8 +96,10 @@ class ConnectionAcceptorTest {
     @Test
     void respondsToHello() throws Exception {
         hello(PeerHandshake.hello(PEER, ConnectionType.DATA));
-        assertEquals(
-                PeerHandshake.hello(broker.identity, ConnectionType.DATA), helloResponse.get(10, TimeUnit.SECONDS));
+        PeerHello expected = PeerHandshake.hello(broker.identity, ConnectionType.DATA).toBuilder()
+                .setMaxBatchBytes(TestBroker.MAX_BATCH_BYTES)
+                .build();
+        assertEquals(expected, helloResponse.get(10, TimeUnit.SECONDS));
     }
 
     @Test
@@ -154,6 +159,48 @@ class ConnectionAcceptorTest {
         assertEquals(Status.Code.DATA_LOSS, status().getCode());
         assertEquals(1, broker.transport.counters().snapshot().badFrames());
         assertTrue(broker.received.isEmpty());
+    }
+
+    @Test
+    void dropsALargeEntryWhileTooManyOthersArrive() {
+        var firstByte = EntryPart.newBuilder().setEntryBytes(100).setData(ByteString.copyFrom(new byte[1]));
+        var partial = LaneRequest.newBuilder().setFrame(PeerFrame.newBuilder().setEntryPart(firstByte));
+        List<StreamObserver<LaneRequest>> others = new ArrayList<>();
+        for (int i = 0; i < ConnectionAcceptor.MAX_LARGE_ENTRIES; i++) {
+            PeerIdentity other = new PeerIdentity(TestBroker.CLUSTER, 10 + i, PEER.incarnation());
+            PeerHello hello = PeerHandshake.hello(other, ConnectionType.DATA);
+            others.add(openStream());
+            others.getLast().onNext(LaneRequest.newBuilder().setHello(hello).build());
+            // A frame is counted before it is handled, so only the second proves that the first was.
+            others.getLast().onNext(partial.build());
+            others.getLast().onNext(partial.build());
+        }
+        await().until(() -> broker.transport.counters().snapshot().framesReceived() == 2L * others.size());
+
+        hello(PeerHandshake.hello(PEER, ConnectionType.DATA));
+        appendInParts();
+        frame(PeerFrame.newBuilder()
+                .addClaims(LeadershipClaim.newBuilder().setGroupId(3).setTerm(2)));
+        await().until(() -> broker.leaderships.leadership(new RaftGroupId(3)) != null);
+        assertTrue(broker.received.isEmpty());
+
+        others.getFirst().onCompleted();
+        await().until(() -> {
+            appendInParts();
+            return !broker.received.isEmpty();
+        });
+    }
+
+    private void appendInParts() {
+        ByteString entry = ByteString.copyFrom(RandomMessages.data(1, 3, 500).frame());
+        var part = EntryPart.newBuilder().setEntryBytes(entry.size()).setData(entry);
+        frame(PeerFrame.newBuilder().setEntryPart(part));
+        frame(PeerFrame.newBuilder()
+                .addMessages(GroupMessage.newBuilder()
+                        .setGroupId(1)
+                        .setToIncarnationHigh(broker.identity.incarnation().getMostSignificantBits())
+                        .setToIncarnationLow(broker.identity.incarnation().getLeastSignificantBits())
+                        .setAppendRequest(AppendRequest.newBuilder().setTerm(3))));
     }
 
     @Test

@@ -20,7 +20,7 @@ class FrameQueueTest {
     private static final TransportSettings SETTINGS = TransportSettings.DEFAULT;
 
     private final LeadershipTable leaderships = new LeadershipTable(1, 100_000);
-    private final FrameQueue queue = new FrameQueue(SETTINGS, leaderships, 1, 64 << 20);
+    private final FrameQueue queue = new FrameQueue(SETTINGS, leaderships, 1, 64 << 20, new QueuedLargeEntries());
 
     private void add(int count, RaftMessage message) {
         List<GroupMessage> batch = new ArrayList<>();
@@ -70,7 +70,7 @@ class FrameQueueTest {
 
     @Test
     void releasesCapacityOnSendAndClear() {
-        FrameQueue small = new FrameQueue(SETTINGS, leaderships, 1, 1_000);
+        FrameQueue small = new FrameQueue(SETTINGS, leaderships, 1, 1_000, new QueuedLargeEntries());
         RaftMessage message = new RaftMessage.Heartbeat(1, 2, 3);
         long size = MessageMapper.maxEncodedBytes(message);
         for (int i = 0; i < 100; i++) {

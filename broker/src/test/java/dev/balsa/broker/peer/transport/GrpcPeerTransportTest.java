@@ -1,6 +1,7 @@
 package dev.balsa.broker.peer.transport;
 
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -248,6 +249,64 @@ class GrpcPeerTransportTest {
         int dropped = (int) one.transport.counters().snapshot().droppedQueueFull();
         int expected = sent - dropped + 1;
         await().atMost(TIMEOUT).until(() -> two.received.size() == expected);
+    }
+
+    @Test
+    void largeEntryArrivesWholeUnlessThePeerLacksTheMemory() {
+        TestBroker one = broker(1);
+        TestBroker two = broker(2);
+        one.addPeer(two);
+        awaitConnected(one, two);
+        List<Entry> entries = List.of(RandomMessages.data(1, 1, 9 << 20), RandomMessages.data(2, 1, 10));
+        one.send(two, append(1, 10), new RaftMessage.AppendEntries(1, 1, 0, 0, 0, entries), append(3, 10));
+        await().atMost(TIMEOUT).until(() -> two.received.size() == 3);
+        var received =
+                (RaftMessage.AppendEntries) List.copyOf(two.received).get(1).message();
+        assertArrayEquals(
+                entries.stream().map(Entry::frame).toArray(),
+                received.entries().stream().map(Entry::frame).toArray());
+
+        one.send(two, append(4, 2 * TestBroker.MAX_BATCH_BYTES + 1_000), heartbeat(5));
+        await().atMost(TIMEOUT).until(() -> two.received.size() == 4);
+        assertEquals(1, one.transport.counters().snapshot().droppedTooLarge());
+    }
+
+    @Test
+    void largeEntriesForSlowPeersShareOneLimit() {
+        TestBroker leader = broker(1);
+        List<TestBroker> peers = new ArrayList<>();
+        for (int i = 0; i <= QueuedLargeEntries.MAX_ENTRIES; i++) {
+            peers.add(stalledPeer(leader, i + 2));
+        }
+        int bytes = 15 << 20;
+        RaftMessage shared = append(100, bytes);
+        leader.send(peers.getFirst(), shared);
+        for (TestBroker peer : peers.subList(1, peers.size())) {
+            leader.send(peer, append(100, bytes));
+        }
+        assertEquals(1, leader.transport.counters().snapshot().droppedQueueFull());
+        leader.send(peers.getLast(), shared);
+        assertEquals(1, leader.transport.counters().snapshot().droppedQueueFull(), "it takes no more memory");
+
+        for (TestBroker peer : peers) {
+            peer.consumeAll();
+            await().atMost(TIMEOUT).until(() -> peer.received.size() == TransportSettings.DEFAULT.dataRequests() + 1);
+        }
+        leader.send(peers.getLast(), append(101, bytes), append(102, bytes));
+        assertEquals(1, leader.transport.counters().snapshot().droppedQueueFull(), "sent entries are released");
+    }
+
+    private TestBroker stalledPeer(TestBroker leader, int id) {
+        TestBroker peer = broker(id);
+        peer.consumesImmediately = false;
+        leader.addPeer(peer);
+        awaitConnected(leader, peer);
+        for (int i = 1; i <= TransportSettings.DEFAULT.dataRequests(); i++) {
+            int frames = i;
+            leader.send(peer, append(i, 10));
+            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> peer.unconsumed.size() == frames);
+        }
+        return peer;
     }
 
     @Test

@@ -4,6 +4,7 @@ import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.log.DiskState;
@@ -42,12 +43,16 @@ final class RandomMessages {
             case 2 -> new RaftMessage.RequestVote(term(), index(), term(), random.nextBoolean());
             case 3 -> new RaftMessage.VoteResponse(term(), random.nextBoolean());
             case 4 -> new RaftMessage.AppendEntries(term(), index(), index(), term(), index(), entries());
-            case 5 -> new RaftMessage.AppendAccepted(term(), index(), index());
+            case 5 -> new RaftMessage.AppendAccepted(term(), index(), index(), random.nextBoolean());
             case 6 -> new RaftMessage.AppendRejected(term(), index(), index(), term(), index(), index());
             case 7 -> new RaftMessage.Heartbeat(term(), index(), index());
-            case 8 -> new RaftMessage.HeartbeatResponse(term(), index(), index());
+            case 8 ->
+                new RaftMessage.HeartbeatResponse(
+                        term(), index(), index(), DiskState.ofCode(random.nextInt(16)), random.nextBoolean());
             case 9 -> new RaftMessage.ObserverHello(term(), index(), term());
-            case 10 -> new RaftMessage.TimeoutNow(term());
+            case 10 ->
+                new RaftMessage.TimeoutNow(
+                        term(), CampaignReason.values()[random.nextInt(CampaignReason.values().length)]);
             case 11 -> new RaftMessage.InstallSnapshot(term(), index(), chunk());
             case 12 -> new RaftMessage.SnapshotProgress(term(), index(), index());
             case 13 ->

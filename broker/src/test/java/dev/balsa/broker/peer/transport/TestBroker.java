@@ -1,6 +1,7 @@
 package dev.balsa.broker.peer.transport;
 
 import dev.balsa.broker.replication.leadership.LeadershipTable;
+import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.RaftGroupId;
@@ -28,6 +29,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** A broker reduced to its peer transport, on real loopback sockets. */
 final class TestBroker implements PeerListener, AutoCloseable {
+    static final int MAX_BATCH_BYTES = 8 << 20;
     static final String CLUSTER = "cluster-of-the-test";
 
     final int id;
@@ -57,7 +59,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
         this.transport = new GrpcPeerTransport(
                 identity,
                 () -> Map.copyOf(addresses),
-                _ -> true,
+                ((PeerAdmission) _ -> true).withMaxBatchBytes(MAX_BATCH_BYTES),
                 leaderships,
                 new NettyRaftChannels(settings, loops, ChannelSecurity.PLAINTEXT),
                 Executors.newSingleThreadScheduledExecutor(
@@ -67,7 +69,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
                 new Random(id));
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
         try {
-            server = PeerListeners.builder(address, null, settings, loops, Runnable::run)
+            server = PeerListeners.builder(address, null, WrongPortLog.silent(), settings, loops, Runnable::run)
                     .addService(transport.start(this))
                     .build()
                     .start();

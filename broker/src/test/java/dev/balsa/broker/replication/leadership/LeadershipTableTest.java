@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -85,5 +86,16 @@ class LeadershipTableTest {
         assertEquals(50, table.rejectedClaims());
         assertNull(table.leadership(new RaftGroupId(149)));
         assertTrue(table.observe(new RaftGroupId(5), 2, 3), "known groups are still updated");
+    }
+
+    @Test
+    void replicasStayOutOfSyncUntilTheLatestLeaderSaysOtherwise() {
+        table.announce(GROUP, new Leadership(3, 2, List.of(3), CampaignReason.UNKNOWN));
+        table.observe(GROUP, 3, 2);
+        table.observe(GROUP, 4, 1);
+        table.announce(GROUP, new Leadership(3, 2));
+        assertEquals(new Leadership(4, 1, List.of(3), CampaignReason.UNKNOWN), table.leadership(GROUP));
+        table.announce(GROUP, new Leadership(4, 1));
+        assertEquals(new Leadership(4, 1), table.leadership(GROUP));
     }
 }

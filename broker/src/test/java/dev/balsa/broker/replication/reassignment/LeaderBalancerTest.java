@@ -3,6 +3,7 @@ package dev.balsa.broker.replication.reassignment;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.PeerStatus;
@@ -39,7 +40,21 @@ class LeaderBalancerTest {
     /** Checks once per second, and returns the first successor. */
     private @Nullable ReplicaId run(int seconds) {
         RaftStatus status = new RaftStatus(
-                SELF, Role.LEADER, term, SELF, SELF, 0, 1, term, 1, 1, 0, 0, true, Configuration.ofVoters(TARGET));
+                SELF,
+                Role.LEADER,
+                term,
+                SELF,
+                SELF,
+                0,
+                1,
+                term,
+                1,
+                1,
+                0,
+                0,
+                true,
+                Configuration.ofVoters(TARGET),
+                CampaignReason.UNKNOWN);
         ReplicaId successor = null;
         for (int i = 0; i < seconds && successor == null; i++) {
             nowNanos += TimeUnit.SECONDS.toNanos(1);

@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.metadata.ClusterMembership;
+import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -12,6 +14,7 @@ import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +32,7 @@ class MoveThrottleTest {
                     TOPIC, new PartitionImage(0, GROUP, List.of(new ReplicaId(1, new UUID(1, 1))))))
             .apply(new MetadataRecord.MembershipChanged(ClusterMembership.INITIAL.withThrottle(1_000_000)))
             .image();
-    private final MoveThrottle throttle = new MoveThrottle(() -> image, () -> nowNanos);
+    private final MoveThrottle throttle = new MoveThrottle(() -> image, 1, () -> nowNanos);
 
     @Test
     void grantsTheRateAndSavesNoBudgetWhileIdle() {
@@ -54,5 +57,21 @@ class MoveThrottleTest {
                 .apply(new MetadataRecord.MembershipChanged(ClusterMembership.INITIAL))
                 .image();
         assertFalse(throttle.appliesTo(GROUP, added));
+    }
+
+    @Test
+    void kafkaThrottleAppliesToListedPartitions() {
+        ReplicaId added = new ReplicaId(2, new UUID(2, 1));
+        for (String listed : List.of("10:1", "10:1,0:1")) {
+            image = new ImageBuilder(image)
+                    .apply(new MetadataRecord.MembershipChanged(ClusterMembership.INITIAL))
+                    .apply(new MetadataRecord.ConfigsChanged(
+                            ConfigScope.broker(1), new TreeMap<>(Map.of(DynamicOptions.LEADER_THROTTLE, "1000000"))))
+                    .apply(new MetadataRecord.TopicConfigured(
+                            TOPIC, new TreeMap<>(Map.of("leader.replication.throttled.replicas", listed))))
+                    .image();
+            assertEquals(listed.contains(","), throttle.appliesTo(GROUP, added));
+        }
+        grantsTheRateAndSavesNoBudgetWhileIdle();
     }
 }

@@ -3,6 +3,7 @@ package dev.balsa.broker.replication.reassignment;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.balsa.raft.CampaignReason;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.PeerStatus;
@@ -25,8 +26,22 @@ class ReassignmentDriverTest {
     private static final ReplicaId PREFERRED = new ReplicaId(1, new UUID(1, 1));
     private static final ReplicaId SELF = new ReplicaId(2, new UUID(2, 1));
     private static final List<ReplicaId> TARGET = List.of(PREFERRED, SELF);
-    private static final RaftStatus LEADING =
-            new RaftStatus(SELF, Role.LEADER, 1, SELF, SELF, 0, 1, 1, 1, 1, 0, 0, true, Configuration.ofVoters(TARGET));
+    private static final RaftStatus LEADING = new RaftStatus(
+            SELF,
+            Role.LEADER,
+            1,
+            SELF,
+            SELF,
+            0,
+            1,
+            1,
+            1,
+            1,
+            0,
+            0,
+            true,
+            Configuration.ofVoters(TARGET),
+            CampaignReason.UNKNOWN);
     private static final PeerStatus IN_SYNC =
             new PeerStatus(PREFERRED, PeerStatus.MemberType.VOTER, 1, 0, true, false, true, true);
 

@@ -1,9 +1,8 @@
-import { get, poll } from '../api.js';
 import { count, dateTime, partitionName } from '../format.js';
-import { cluster } from '../live.js';
+import { cluster, pollElections } from '../live.js';
 import { badge, card, empty, heading, loaded, muted, segments } from '../widgets/basics.js';
 import { table } from '../widgets/table.js';
-import { change, subject, timeline, timelineLegend } from '../widgets/timeline.js';
+import { cause, change, subject, timeline, timelineLegend } from '../widgets/timeline.js';
 
 const SPANS = [
   [5 * 60_000, '5 min'],
@@ -14,23 +13,27 @@ const SPANS = [
 
 function examples(burst) {
   const names = burst.examples.map(
-    ({ partition, term }) => `${partition ? partitionName(partition) : 'metadata log'} (term ${term})`,
+    ({ target, leaderEpoch }) => `${burst.controller ? 'metadata log' : partitionName(target)} (term ${leaderEpoch})`,
   );
   return [names.join(', '), burst.count > names.length && muted(` and ${count(burst.count - names.length)} more`)];
 }
 
-export function electionsPage(_, signal) {
-  const elections = poll(() => get('elections'), { signal });
-  let spanMs = Infinity;
-  const list = table(
+export const electionTable = (pageSize) =>
+  table(
     [
       { label: 'Time', class: 'muted', cell: ({ atMs }) => dateTime(atMs) },
+      { label: 'Cause', cell: (burst) => badge(...cause(burst)) },
       { label: 'Leadership of', cell: (burst) => (burst.controller ? badge(subject(burst), 'info') : subject(burst)) },
       { label: 'Change', cell: change },
-      { label: 'Raft groups', class: 'name', cell: examples },
+      { label: 'Raft groups', class: 'name optional', cell: examples },
     ],
-    25,
+    pageSize,
   );
+
+export function electionsPage(_, signal) {
+  const elections = pollElections({}, signal);
+  const list = electionTable(25);
+  let spanMs = Infinity;
   return () => [
     heading(
       'Elections',

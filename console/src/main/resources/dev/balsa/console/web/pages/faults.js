@@ -1,4 +1,4 @@
-import { action, get, poll, post } from '../api.js';
+import { action, change, poll, read } from '../api.js';
 import { h } from '../dom.js';
 import { duration } from '../format.js';
 import { cluster } from '../live.js';
@@ -17,53 +17,81 @@ import {
 } from '../widgets/basics.js';
 import { numberColumn, table } from '../widgets/table.js';
 
+/** A silent broker delays the list by this much. */
+const LIST_TIMEOUT_MS = 1_500;
+/** By the field of the Fault message. `parameter` is the field that holds the amount. */
 const FAULTS = {
   pause: { label: 'Pause', effect: 'Suspends requests, Raft messages and fsyncs. Connections stay open.' },
-  'drop-messages': {
+  dropMessages: {
     label: 'Drop messages',
     effect: 'Drops Raft messages to and from all peers.',
     unit: '%',
+    parameter: 'percent',
     amount: 100,
   },
-  'delay-messages': {
+  delayMessages: {
     label: 'Delay messages',
     effect: 'Delays outgoing Raft messages, preserving their order.',
     unit: 'ms',
+    parameter: 'delayMs',
     amount: 200,
   },
-  'delay-syncs': { label: 'Slow disk', effect: 'Delays every fsync of the log store.', unit: 'ms', amount: 300 },
-  'fill-disk': { label: 'Full disk', effect: 'Prevents log files from growing.' },
-  'offset-clock': { label: 'Shift clock', effect: 'Moves the wall clock forward or back.', unit: 'ms', amount: 60_000 },
-  'fail-syncs': { label: 'Failed disk', effect: 'Fails the next fsync, which stops the broker.', isFatal: true },
-  kill: { label: 'Kill', effect: 'Ends the process like kill -9. Nothing restarts it.', isFatal: true },
+  delaySyncs: {
+    label: 'Slow disk',
+    effect: 'Delays every fsync of the log store.',
+    unit: 'ms',
+    parameter: 'delayMs',
+    amount: 300,
+  },
+  fillDisk: { label: 'Full disk', effect: 'Prevents log files from growing.' },
+  offsetClock: {
+    label: 'Shift clock',
+    effect: 'Moves the wall clock forward or back.',
+    unit: 'ms',
+    parameter: 'offsetMs',
+    amount: 60_000,
+  },
+  failSyncs: { label: 'Failed disk', effect: 'Fails the next fsync, which stops the broker.', isFatal: true },
+  killSelf: { label: 'Kill', effect: 'Ends the process like kill -9. Nothing restarts it.', isFatal: true },
 };
 
-function describe({ kind, amount, peers }) {
-  const { label = kind, unit } = FAULTS[kind] ?? {};
+async function listFaults() {
+  const list = ({ id: brokerId }) =>
+    read('FaultService/ListFaults', { brokerId }, { timeoutMs: LIST_TIMEOUT_MS }).catch(({ message }) => ({
+      faults: [],
+      error: `the faults of broker ${brokerId} are unknown: ${message}`,
+    }));
+  return cluster.data?.faultInjection ? Promise.all(cluster.data.brokers.map(list)) : undefined;
+}
+
+function describe(fault) {
+  const [[kind, fields]] = Object.entries(fault);
+  const { label = kind, unit, parameter } = FAULTS[kind] ?? {};
+  const { [parameter]: amount, peers } = fields;
   return [label, unit && `${amount} ${unit}`, peers?.length && `peers ${peers.join(' ')}`].filter(Boolean).join(', ');
 }
 
 export function faultsPage(_, signal) {
   const inputs = { kind: 'pause', broker: null, amount: '', seconds: '10' };
-  const active = poll(() => get('faults'), { signal, delayMs: 1_000 });
+  const active = poll(listFaults, { signal, delayMs: 1_000 });
   const request = action();
 
-  const change = (path, parameters, body, message) =>
+  const send = (method, body, message) =>
     request.run(async () => {
-      await post(path, parameters, body);
+      await change(`FaultService/${method}`, body);
       active.refresh();
       return message;
     });
 
   function inject() {
     const { kind, broker } = inputs;
-    const isOwn = Number(broker) === cluster.data.servedBy;
+    const isOwn = Number(broker) === cluster.data.brokerId;
     if (FAULTS[kind].isFatal && !confirm(`Stop broker ${broker}?${isOwn ? ' It serves this console.' : ''}`)) return;
-    const fault = { kind, amount: Number(inputs.amount) };
-    change(
-      'faults/inject',
-      { broker, leaseMs: 1_000 * inputs.seconds },
-      fault,
+    const { parameter } = FAULTS[kind];
+    const fault = { [kind]: parameter ? { [parameter]: Number(inputs.amount) } : {} };
+    send(
+      'InjectFault',
+      { brokerId: Number(broker), fault, leaseMs: 1_000 * inputs.seconds },
       `Injected into broker ${broker}: ${describe(fault)}.`,
     );
   }
@@ -71,13 +99,15 @@ export function faultsPage(_, signal) {
   const list = table([
     { label: 'Broker', cell: ({ broker }) => `Broker ${broker}` },
     { label: 'Fault', cell: ({ fault }) => describe(fault) },
-    numberColumn('Heals in', ({ remainingMs }) => remainingMs, duration),
-    numberColumn('Operations affected', ({ hits }) => hits),
+    numberColumn('Heals in', ({ leftMs }) => leftMs, duration),
+    numberColumn('Operations affected', ({ strikes }) => strikes),
     {
       label: '',
       class: 'number',
       cell: ({ broker, id }) =>
-        button('Heal', () => change('faults/heal', { broker, id }, {}, `Healed the fault of broker ${broker}.`)),
+        button('Heal', () =>
+          send('HealFaults', { brokerId: broker, ids: [id] }, `Healed the fault of broker ${broker}.`),
+        ),
     },
   ]);
 
@@ -85,7 +115,7 @@ export function faultsPage(_, signal) {
     Object.assign(inputs, { kind, amount: String(FAULTS[kind].amount ?? '') });
   }
 
-  function panel({ brokers, servedBy }) {
+  function panel({ brokers, brokerId: servedBy }) {
     inputs.broker ??= brokers.find(({ id, alive }) => alive && id !== servedBy)?.id ?? servedBy;
     const { unit, isFatal } = FAULTS[inputs.kind];
     return [
@@ -113,8 +143,12 @@ export function faultsPage(_, signal) {
               (id) => (inputs.broker = id),
             ),
           ),
-          unit && field(`Amount (${unit})`, input(inputs, 'amount', { type: 'number', required: true })),
-          inputs.kind !== 'kill' &&
+          unit &&
+            field(
+              `Amount (${unit})`,
+              input(inputs, 'amount', { type: 'number', min: inputs.kind !== 'offsetClock' && 1, required: true }),
+            ),
+          inputs.kind !== 'killSelf' &&
             field('Duration (s)', input(inputs, 'seconds', { type: 'number', min: 1, max: 3_600, required: true })),
           h('button', { class: isFatal ? 'danger' : 'primary', disabled: request.isRunning }, 'Inject'),
         ),
@@ -130,7 +164,7 @@ export function faultsPage(_, signal) {
             responses.filter(({ error }) => error).map(({ error }) => notice('warn', error)),
           ),
           list(
-            responses.flatMap(({ broker, value = [] }) => value.map((fault) => ({ broker, ...fault }))),
+            responses.flatMap(({ brokerId: broker, faults }) => faults.map((fault) => ({ broker, ...fault }))),
             empty('No active faults'),
           ),
         ]),

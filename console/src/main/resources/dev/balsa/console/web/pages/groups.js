@@ -1,10 +1,11 @@
-import { get, poll } from '../api.js';
+import { poll, read } from '../api.js';
 import { reveal } from '../bytes.js';
 import { h } from '../dom.js';
-import { compact, count, dateTime, duration, partitionName, plural, UNKNOWN, words } from '../format.js';
-import { stats, traffic } from '../live.js';
+import { compact, count, dateTime, duration, plural, UNKNOWN, words } from '../format.js';
+import { pollActivity } from '../live.js';
 import {
   badge,
+  button,
   card,
   empty,
   figures,
@@ -12,49 +13,26 @@ import {
   link,
   loaded,
   muted,
-  notice,
+  partitionLink,
   search,
   stateBadge,
 } from '../widgets/basics.js';
 import { chart } from '../widgets/chart.js';
+import { groupList, groupType } from '../widgets/group-list.js';
+import { resetOffsetsForm } from '../widgets/reset-offsets.js';
 import { numberColumn, table } from '../widgets/table.js';
-
-const groupType = ({ protocolType }) => (protocolType ? `Classic (${reveal(protocolType)})` : 'Server-side');
 
 export function groupsPage(_, signal) {
   const inputs = { filter: '' };
-  const listing = poll(() => get('groups', inputs), { signal });
-  const list = table([
-    {
-      label: 'Group',
-      class: 'name',
-      cell: ({ group }) => link(reveal(group), 'group', { name: group }),
-      sortBy: ({ group }) => group,
-    },
-    { label: 'State', cell: ({ state }) => stateBadge(state), sortBy: ({ state }) => state },
-    { label: 'Type', cell: groupType },
-    { label: 'Coordinator', cell: ({ coordinatorId }) => `Broker ${coordinatorId}` },
-    numberColumn('Members', ({ members }) => members),
-    numberColumn('Lag in records', ({ group }) => stats.data?.groups.get(group)),
-  ]);
+  const groups = groupList(() => ({ nameContains: inputs.filter.trim() }), signal);
   const none = () =>
     inputs.filter
       ? empty('No group matches')
       : empty('No consumer groups', 'Start one with `balsa consume TOPIC --group NAME`.');
-  return () => [
-    heading('Consumer groups', {}, search('Filter groups', inputs, listing.refresh)),
-    loaded(listing, ({ groups, truncated, unreachablePartitions }) => [
-      unreachablePartitions > 0 &&
-        notice(
-          'warn',
-          `Groups may be missing: no coordinator responded for ${plural(unreachablePartitions, 'partition')} of __groups.`,
-        ),
-      card(plural(groups.length, 'group'), truncated && muted('There are more; use the filter.'), list(groups, none())),
-    ]),
-  ];
+  return () => [heading('Consumer groups', {}, search('Filter groups', inputs, groups.restart)), groups.view(none())];
 }
 
-const memberName = ({ instanceId, clientId, id, memberId }) => reveal(instanceId || clientId || id || memberId || '');
+const memberName = ({ instanceId, clientId, memberId }) => reveal(instanceId || clientId || memberId || '');
 
 const causes = ({ events, moreEvents }) => [
   events.map((event) =>
@@ -63,84 +41,99 @@ const causes = ({ events, moreEvents }) => [
   moreEvents > 0 && muted(`and ${count(moreEvents)} more`),
 ];
 
-function memberState({ away, revoking, awaited }) {
-  if (away) return badge('Away', 'neutral');
+const size = (topics) => topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
+
+function memberState(member) {
+  const [revoking, awaited] = [size(member.revoking), size(member.awaited)];
+  if (member.away) return badge('Away', 'neutral');
   return revoking || awaited ? badge(`Releasing ${revoking}, awaiting ${awaited}`, 'warn') : stateBadge('STABLE');
 }
 
 export function groupPage(parameters, signal) {
   const name = parameters.get('name') ?? '';
-  const group = poll(() => get('group', { group: name }), { signal });
-  const lag = poll(() => get('group/lag', { group: name }), {
+  const group = poll(() => read('GroupService/DescribeGroup', { group: name, includeHistory: true }), { signal });
+  const lag = poll(() => read('GroupService/GetGroupLag', { group: name }), {
     signal,
     delayMs: () => 2_000 + (lag.data?.partitions.length ?? 0) / 2,
   });
+  const activity = pollActivity({ group: name, limit: 1 }, signal);
+  let reset = null;
+  const openReset = () => (reset ??= resetOffsetsForm(name, lag.refresh, () => (reset = null)));
 
   const members = table(
     [
-      { label: 'Member', class: 'name', cell: ({ profile }) => h('span', { title: profile.id }, memberName(profile)) },
+      { label: 'Member', class: 'name', cell: (member) => h('span', { title: member.memberId }, memberName(member)) },
       { label: 'State', cell: memberState },
-      { label: 'Host', cell: ({ profile }) => profile.clientHost },
+      { label: 'Host', class: 'optional', cell: ({ clientHost }) => clientHost },
       {
         label: 'Subscription',
         class: 'name',
-        cell: ({ profile: { subscription } }) =>
-          [...subscription.topics, subscription.pattern].filter(Boolean).join(', '),
+        cell: ({ subscription: { topics = [], topicPattern } = {} }) =>
+          [...topics, topicPattern].filter(Boolean).join(', '),
       },
-      numberColumn('Partitions', ({ assigned }) => assigned),
-      numberColumn('Since heartbeat', ({ sinceHeartbeatMs }) => sinceHeartbeatMs, duration),
+      numberColumn('Partitions', ({ assigned }) => size(assigned)),
+      numberColumn('Since heartbeat', ({ lastHeartbeatMs }) => lastHeartbeatMs, duration),
     ],
     10,
   );
 
   function owner(row) {
-    const member = group.data.members.find(({ profile }) => profile.id === row.owner);
-    return row.owner ? memberName(member?.profile ?? { id: row.owner }) : muted(UNKNOWN);
+    const member = group.data.members.find(({ memberId }) => memberId === row.memberId);
+    return row.memberId ? memberName(member ?? row) : muted(UNKNOWN);
   }
 
+  /** Links to the record that the group reads next. */
+  function committed({ target: { topic, partition = 0 }, committedOffset: offset }) {
+    return offset === undefined ? UNKNOWN : link(count(offset), 'topic', { name: topic, partition, offset });
+  }
+
+  const counted = (field) => (row) => (row.error || row.committedOffset === undefined ? null : row[field]);
   const offsets = table(
     [
+      { label: 'Partition', class: 'name', cell: ({ target }) => partitionLink(target) },
+      { label: 'Owner', class: 'name optional', cell: owner },
       {
-        label: 'Partition',
-        class: 'name',
-        cell: ({ id }) => link(partitionName(id), 'topic', { name: id.topic, partition: id.partition }),
+        ...numberColumn('Lag', counted('lagRecords')),
+        cell: (row) =>
+          row.error ? h('span.bad', { title: row.error.message }, 'unavailable') : count(counted('lagRecords')(row)),
       },
-      { label: 'Owner', class: 'name', cell: owner },
-      numberColumn('Committed offset', ({ committed }) => committed),
-      numberColumn('High watermark', ({ end }) => end),
-      {
-        ...numberColumn('Lag', (row) => row.lag),
-        cell: (row) => (row.error ? h('span.bad', { title: row.error }, 'unavailable') : count(row.lag)),
-      },
+      numberColumn('Time lag', counted('lagMs'), duration),
+      { ...numberColumn('Committed offset', ({ committedOffset }) => committedOffset), cell: committed },
+      numberColumn('High watermark', ({ error, highWatermark }) => (error ? null : highWatermark)),
     ],
     12,
   );
 
-  function took({ epoch, startedAtMs, completedAtMs }) {
+  function took({ groupEpoch, startedAtMs, completedAtMs }) {
     if (completedAtMs >= 0) return duration(Math.max(0, completedAtMs - startedAtMs));
-    return epoch === group.data.history[0].epoch ? badge('In progress', 'warn') : muted('superseded');
+    return groupEpoch === group.data.history[0].groupEpoch ? badge('In progress', 'warn') : muted('superseded');
   }
 
   const history = table(
     [
       { label: 'Started', class: 'muted', cell: ({ startedAtMs }) => dateTime(startedAtMs) },
       { label: 'Cause', class: 'name', cell: causes },
-      numberColumn('Epoch', ({ epoch }) => epoch),
+      numberColumn('Epoch', ({ groupEpoch }) => groupEpoch),
       numberColumn('Members', (row) => row.members),
-      { label: 'Moved', class: 'number', cell: ({ moved, partitions }) => `${count(moved)} of ${count(partitions)}` },
+      {
+        label: 'Moved',
+        class: 'number',
+        cell: ({ movedPartitions: moved, partitions }) => `${count(moved)} of ${count(partitions)}`,
+      },
       { label: 'Duration', class: 'number', cell: took },
     ],
     10,
   );
 
   return () => [
-    heading(reveal(name), { parent: link('Groups', 'groups') }),
+    heading(reveal(name), { parent: link('Groups', 'groups') }, group.data && button('Reset offsets', openReset)),
     loaded(group, (data) => [
+      reset?.([...new Set(lag.data?.partitions.map(({ target }) => target.topic))], data.members.length),
       h(
         'section.card',
         null,
         figures([
-          ['State', stateBadge(data.state), `epoch ${data.epoch}`],
+          ['State', stateBadge(data.state), `epoch ${data.groupEpoch}`],
           ['Members', count(data.members.length), data.assignor && `${reveal(data.assignor)} assignor`],
           [
             'Lag',
@@ -149,14 +142,14 @@ export function groupPage(parameters, signal) {
               ? `records, without ${plural(lag.data.uncountedPartitions, 'partition')}`
               : 'records',
           ],
-          ['Time lag', duration(lag.data?.lagMs), 'age of the oldest unread batch'],
-          ['Coordinator', `Broker ${data.coordinator}`, `${groupType(data)} group`],
+          ['Time lag', duration(lag.data?.lagMs), 'age of the oldest unread record'],
+          ['Coordinator', `Broker ${data.coordinator.leaderId}`, `${groupType(data)} group`],
         ]),
       ),
       card(
         'Lag',
         muted('records'),
-        chart(traffic, [{ label: 'Lag', value: ({ groups }) => groups.get(name) }], compact),
+        loaded(activity, (series) => chart(series, [{ label: 'Lag', values: series.groups[0]?.lagRecords }], compact)),
       ),
       card(
         'Members',

@@ -1,50 +1,65 @@
 import { h } from '../dom.js';
-import { plural, UNKNOWN } from '../format.js';
+import { bytes, partitionName, plural, UNKNOWN } from '../format.js';
 import { cluster } from '../live.js';
-import { card, checkbox, empty, heading, loaded, matches, search, select, stateBadge } from '../widgets/basics.js';
-import { legend, partitionHref, replicaKind, replicaText } from '../widgets/replica-map.js';
+import {
+  brokerLink,
+  card,
+  checkbox,
+  empty,
+  heading,
+  loaded,
+  matches,
+  partitionLink,
+  search,
+  select,
+  stateBadge,
+} from '../widgets/basics.js';
+import { omittedPartitions } from '../widgets/health.js';
+import { legend, replicaKind, replicaText } from '../widgets/replica-map.js';
 import { numberColumn, table } from '../widgets/table.js';
-
-const name = ({ topic, number }) => `${topic}-${number}`;
 
 const replicas = (partition) =>
   partition.replicas.map((replica) =>
     h(
       'span.replica',
       { class: replicaKind(partition, replica), title: replicaText(partition, replica) },
-      replica.broker,
+      replica.brokerId,
     ),
   );
 
 /** A replica that a new leader has never reached has an unknown lag, and is probably the slowest. */
 function maxLag(partition) {
-  const lags = partition.replicas.map(({ lag }) => lag);
+  const lags = partition.replicas.map(({ lagEntries }) => lagEntries);
   return lags.some((lag) => lag < 0) ? null : Math.max(...lags);
 }
 
-export const partitionTable = () =>
-  table([
-    { label: 'Partition', class: 'name', cell: (row) => h('a', { href: partitionHref(row) }, name(row)) },
-    { label: 'Status', cell: ({ status }) => stateBadge(status), sortBy: ({ status }) => status },
-    {
-      label: 'Leader',
-      cell: ({ leader }) => (leader < 0 ? UNKNOWN : `Broker ${leader}`),
-      sortBy: ({ leader }) => leader,
-    },
-    { label: 'Replicas', cell: replicas },
-    numberColumn('Replica lag', maxLag),
-    numberColumn('Term', ({ term }) => term),
-    numberColumn('Log start', ({ start }) => start),
-    numberColumn('High watermark', ({ end }) => end),
-  ]);
+export const partitionTable = (pageSize) =>
+  table(
+    [
+      { label: 'Partition', class: 'name', cell: partitionLink },
+      { label: 'Status', cell: ({ status }) => stateBadge(status), sortBy: ({ status }) => status },
+      {
+        label: 'Leader',
+        cell: ({ leaderId }) => (leaderId < 0 ? UNKNOWN : brokerLink(leaderId)),
+        sortBy: ({ leaderId }) => leaderId,
+      },
+      { label: 'Replicas', cell: replicas },
+      numberColumn('Replica lag', maxLag),
+      numberColumn('Term', ({ leaderEpoch }) => leaderEpoch),
+      numberColumn('Log start', ({ logStartOffset }) => logStartOffset),
+      numberColumn('High watermark', ({ highWatermark }) => highWatermark),
+      numberColumn('Size', ({ sizeBytes }) => sizeBytes, bytes),
+    ],
+    pageSize,
+  );
 
 export function partitionsPage(parameters) {
   const inputs = { filter: '', onlyProblems: parameters.has('problems'), leader: '' };
   const list = partitionTable();
   const isShown = (partition) =>
-    matches(name(partition), inputs) &&
+    matches(partitionName(partition), inputs) &&
     (!inputs.onlyProblems || partition.status !== 'HEALTHY') &&
-    (inputs.leader === '' || partition.leader === Number(inputs.leader));
+    (inputs.leader === '' || partition.leaderId === Number(inputs.leader));
 
   return () => {
     const leaders = [['', 'Any leader'], ...(cluster.data?.brokers ?? []).map(({ id }) => [id, `Led by broker ${id}`])];
@@ -61,6 +76,7 @@ export function partitionsPage(parameters) {
         return card(
           plural(rows.length, 'partition'),
           legend(),
+          omittedPartitions(cluster.data),
           list(
             rows,
             partitions.length

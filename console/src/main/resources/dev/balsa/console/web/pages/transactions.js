@@ -1,8 +1,9 @@
-import { action, get, poll, post } from '../api.js';
+import { action, brokerTime, change, poll, read } from '../api.js';
 import { reveal } from '../bytes.js';
 import { h } from '../dom.js';
-import { dateTime, duration, partitionName, plural } from '../format.js';
+import { dateTime, duration, plural } from '../format.js';
 import {
+  brokerLink,
   button,
   card,
   checkbox,
@@ -11,27 +12,45 @@ import {
   heading,
   link,
   loaded,
+  matches,
   muted,
   outcome,
+  partitionLink,
   search,
   stateBadge,
 } from '../widgets/basics.js';
 import { numberColumn, table } from '../widgets/table.js';
 
+const MAX_LISTED = 1_000;
+const UNFINISHED = ['ONGOING', 'PREPARE_COMMIT', 'PREPARE_ABORT'].map((state) => `TRANSACTION_STATE_${state}`);
+
+const openMs = ({ startedAtMs }) => (startedAtMs === undefined ? null : Math.max(0, brokerTime() - startedAtMs));
+
+async function listTransactions(inputs) {
+  const request = { startAfter: '', states: inputs.unfinished ? UNFINISHED : [] };
+  const found = [];
+  do {
+    const page = await read('TransactionService/ListTransactions', request);
+    found.push(...page.transactions.filter(({ transactionalId }) => matches(transactionalId, inputs)));
+    request.startAfter = page.nextStartAfter;
+  } while (request.startAfter && found.length <= MAX_LISTED);
+  return { transactions: found.slice(0, MAX_LISTED), truncated: found.length > MAX_LISTED };
+}
+
 export function transactionsPage(_, signal) {
   const inputs = { filter: '', unfinished: false };
-  const listing = poll(() => get('transactions', inputs), { signal });
+  const listing = poll(() => listTransactions(inputs), { signal });
   const list = table([
     {
       label: 'Transactional id',
       class: 'name',
-      cell: ({ id }) => link(reveal(id), 'transaction', { id }),
-      sortBy: ({ id }) => id,
+      cell: ({ transactionalId: id }) => link(reveal(id), 'transaction', { id }),
+      sortBy: ({ transactionalId: id }) => id,
     },
     { label: 'Latest transaction', cell: ({ state }) => stateBadge(state), sortBy: ({ state }) => state },
-    { label: 'Coordinator', cell: ({ coordinator }) => `Broker ${coordinator}` },
-    numberColumn('Open for', ({ openMs }) => openMs, duration),
-    numberColumn('Timeout', ({ timeoutMs }) => timeoutMs, duration),
+    { label: 'Coordinator', cell: ({ coordinatorId }) => brokerLink(coordinatorId) },
+    numberColumn('Open for', openMs, duration),
+    numberColumn('Timeout', ({ transactionTimeoutMs }) => transactionTimeoutMs, duration),
     numberColumn('Last change', ({ updatedAtMs }) => updatedAtMs, dateTime),
   ]);
   const none = () =>
@@ -57,13 +76,16 @@ export function transactionsPage(_, signal) {
 
 export function transactionPage(parameters, signal) {
   const id = parameters.get('id') ?? '';
-  const transaction = poll(() => get('transaction', { id }), { signal });
+  const transaction = poll(
+    async () => (await read('TransactionService/DescribeTransaction', { transactionalId: id })).transaction,
+    { signal },
+  );
   const aborting = action();
   const partitions = table([
     {
       label: 'Partition',
       class: 'name',
-      cell: (row) => link(partitionName(row), 'topic', { name: row.topic, partition: row.partition }),
+      cell: partitionLink,
     },
     { label: 'State', cell: ({ state }) => state },
   ]);
@@ -72,7 +94,7 @@ export function transactionPage(parameters, signal) {
     if (!confirm(`Abort the open transaction of "${reveal(id)}"? Its producer gets an error and must begin again.`))
       return;
     aborting.run(async () => {
-      const { aborted } = await post('transaction/abort', { id });
+      const { aborted } = await change('TransactionService/AbortTransaction', { transactionalId: id });
       transaction.refresh();
       return aborted ? 'The transaction was aborted.' : 'No transaction was open any more.';
     });
@@ -82,7 +104,7 @@ export function transactionPage(parameters, signal) {
     heading(
       reveal(id),
       { parent: link('Transactions', 'transactions') },
-      transaction.data?.state === 'ONGOING' &&
+      transaction.data?.state === 'TRANSACTION_STATE_ONGOING' &&
         button('Abort transaction', abort, { class: 'danger', disabled: aborting.isRunning }),
     ),
     outcome(aborting),
@@ -92,9 +114,9 @@ export function transactionPage(parameters, signal) {
         null,
         figures([
           ['Latest transaction', stateBadge(data.state), dateTime(data.updatedAtMs)],
-          ['Open for', duration(data.openMs), `times out after ${duration(data.timeoutMs)}`],
+          ['Open for', duration(openMs(data)), `times out after ${duration(data.transactionTimeoutMs)}`],
           ['Producer epoch', data.producerEpoch, `producer ${data.producerId}`],
-          ['Coordinator', `Broker ${data.coordinator}`],
+          ['Coordinator', `Broker ${data.coordinatorId}`],
         ]),
       ),
       card(

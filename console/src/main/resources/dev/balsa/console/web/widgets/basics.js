@@ -1,5 +1,5 @@
 import { h, redraw } from '../dom.js';
-import { capitalize, clock, words } from '../format.js';
+import { capitalize, clock, partitionName, unprefixed, words } from '../format.js';
 
 const TONES = {
   HEALTHY: 'good',
@@ -17,9 +17,12 @@ const TONES = {
 
 export const href = (page, parameters) => `#/${page}${parameters ? `?${new URLSearchParams(parameters)}` : ''}`;
 export const link = (text, page, parameters) => h('a', { href: href(page, parameters) }, text);
+export const brokerLink = (id) => link(`Broker ${id}`, 'broker', { id });
+export const partitionLink = (target) =>
+  link(partitionName(target), 'topic', { name: target.topic, partition: target.partition ?? 0 });
 
 export const badge = (text, tone) => h('span.badge', { class: tone }, text);
-export const stateBadge = (state) => badge(words(state), TONES[state] ?? 'neutral');
+export const stateBadge = (state) => badge(words(state), TONES[unprefixed(state)] ?? 'neutral');
 export const muted = (...content) => h('span.muted', null, content);
 
 /** Shows the parts of a broker's message that are in backquotes as code. */
@@ -125,7 +128,18 @@ export const input = (state, name, { tag = 'input', onChange, ...props } = {}) =
 export const checkbox = (label, state, name, onChange) =>
   h('label.checkbox', null, input(state, name, { type: 'checkbox', onChange }), label);
 
-export const field = (label, control) => h('label.field', null, h('span', null, label), control);
+export const field = (label, control, className) =>
+  h('label.field', { class: className }, h('span', null, label), control);
+
+/** A labelled selection that is bound to `state[name]`. */
+export const choice = (label, state, name, options, onChange) =>
+  field(
+    label,
+    select(label, options, state[name], (value) => {
+      state[name] = value;
+      onChange?.();
+    }),
+  );
 
 export const search = (label, state, onChange) =>
   input(state, 'filter', { type: 'search', placeholder: label, 'aria-label': label, onChange });

@@ -1,23 +1,21 @@
 import { h } from '../dom.js';
-import { clock, UNKNOWN } from '../format.js';
+import { byteRate, clock, UNKNOWN } from '../format.js';
 import uPlot from '../lib/uplot.js';
 import { color } from '../theme.js';
 
 const HEIGHT = 150;
 const MIN_SECONDS = 60;
 const COLORS = 5;
-/** A longer pause between samples interrupts the lines. */
-const GAP_MS = 20_000;
 const plots = new WeakMap();
 
 /**
  * A line chart over time.
  *
- * @param samples objects with `atMs`, oldest first
- * @param series `{ label, value(sample) }`; a null or undefined value is a gap
+ * @param activity the GetActivityResponse that holds the values
+ * @param series `{ label, values }`; a negative or absent value is a gap
  * @param minTop the least extent of the y axis
  */
-export function chart(samples, series, format, minTop = 4) {
+export function chart(activity, series, format, minTop = 4) {
   return h('div.chart', {
     key: JSON.stringify([color('line'), series.map(({ label }) => label)]),
     dispose: (element) => plots.get(element)?.destroy(),
@@ -25,13 +23,29 @@ export function chart(samples, series, format, minTop = 4) {
       if (!plots.has(element)) plots.set(element, new uPlot(options(series, format, minTop, element), [], element));
       const plot = plots.get(element);
       if (plot.width !== element.clientWidth) plot.setSize({ width: element.clientWidth, height: HEIGHT });
-      const rows = samples.flatMap((sample, i) => {
-        const row = [sample.atMs / 1_000, ...series.map(({ value }) => value(sample) ?? null)];
-        return i > 0 && sample.atMs - samples[i - 1].atMs > GAP_MS ? [[row[0] - 1], row] : [row];
-      });
-      plot.setData([null, ...series].map((_, column) => rows.map((row) => row[column] ?? null)));
+      plot.setData(columns(activity, series));
     },
   });
+}
+
+export const throughputChart = (activity, traffic) =>
+  chart(
+    activity,
+    [
+      { label: 'Produced', values: traffic?.producedBytes },
+      { label: 'Fetched', values: traffic?.fetchedBytes },
+    ],
+    byteRate,
+    1_000,
+  );
+
+/** Omits the time before any broker was running. */
+function columns({ endTimeMs, intervalMs, traffic: { producedBytes } }, series) {
+  const rows = [...producedBytes.keys()].slice(producedBytes.findIndex((value) => value >= 0));
+  return [
+    rows.map((i) => (endTimeMs - (rows.at(-1) - i) * intervalMs) / 1_000),
+    ...series.map(({ values }) => rows.map((i) => (values?.[i] >= 0 ? values[i] : null))),
+  ];
 }
 
 function options(series, format, minTop, element) {

@@ -1,51 +1,57 @@
-import { action, post } from '../api.js';
-import { encode } from '../bytes.js';
+import { action } from '../api.js';
+import { encode, ENCODINGS } from '../bytes.js';
 import { h } from '../dom.js';
+import { writeRecord } from '../records.js';
 import { button, card, checkbox, field, form, input, outcome, select } from './basics.js';
 
-const ENCODINGS = [
-  ['text', 'Text (UTF-8)'],
-  ['hex', 'Hex'],
-  ['base64', 'Base64'],
-];
-
-/** Creates the view of a form that writes one record. It takes the partition. */
+/** Creates the view of a form that writes one record. It takes the number of partitions. */
 export function produceForm(topic, onWritten, onClose) {
-  const inputs = { key: '', value: '', headers: '', encoding: 'text', isTombstone: false };
+  const inputs = { key: '', partition: '', value: '', headers: '', encoding: 'text', isTombstone: false };
   const sending = action();
 
   function header(line) {
     const [key, ...value] = line.split('=');
-    return { key, value: value.length ? encode(value.join('='), 'text') : null };
+    return { key, value: encode(value.join('='), 'text'), nullValue: value.length === 0 };
   }
 
-  const send = (partition) =>
+  const send = () =>
     sending.run(async () => {
-      const { offset } = await post(
-        'produce',
-        { topic, partition },
-        {
-          key: inputs.key === '' ? null : encode(inputs.key, inputs.encoding, 'key'),
-          value: inputs.isTombstone ? null : encode(inputs.value, inputs.encoding, 'value'),
-          headers: inputs.headers.split('\n').filter(Boolean).map(header),
-        },
-      );
-      onWritten();
+      const { partition, offset } = await writeRecord(topic, inputs.partition || -1, {
+        key: encode(inputs.key, inputs.encoding, 'key'),
+        hasKey: inputs.key !== '',
+        value: inputs.isTombstone ? '' : encode(inputs.value, inputs.encoding, 'value'),
+        nullValue: inputs.isTombstone,
+        headers: inputs.headers.split('\n').filter(Boolean).map(header),
+      });
+      onWritten(partition);
       return `Wrote offset ${offset} of partition ${partition}.`;
     });
 
-  return (partition) =>
+  return (partitions) =>
     card(
       'Produce a record',
       button('Close', onClose),
       form(
         'produce',
-        () => send(partition),
+        send,
         field('Value', input(inputs, 'value', { tag: 'textarea', rows: 5, disabled: inputs.isTombstone })),
         h(
           'div.stack',
           null,
-          field('Key (does not choose the partition)', input(inputs, 'key', { placeholder: 'None' })),
+          h(
+            'div.controls',
+            null,
+            field('Key', input(inputs, 'key', { placeholder: 'None' }), 'grow'),
+            field(
+              'Partition',
+              input(inputs, 'partition', {
+                type: 'number',
+                min: 0,
+                max: partitions - 1,
+                placeholder: inputs.key ? 'By key' : 'Any',
+              }),
+            ),
+          ),
           field(
             'Headers',
             input(inputs, 'headers', { tag: 'textarea', rows: 2, placeholder: 'name=value, one per line' }),
@@ -54,7 +60,7 @@ export function produceForm(topic, onWritten, onClose) {
         h(
           'div.controls',
           null,
-          h('button.primary', { disabled: sending.isRunning }, `Write to partition ${partition}`),
+          h('button.primary', { disabled: sending.isRunning }, 'Write'),
           select('Encoding of key and value', ENCODINGS, inputs.encoding, (value) => (inputs.encoding = value)),
           checkbox('Tombstone', inputs, 'isTombstone'),
         ),

@@ -1,19 +1,21 @@
 import { h } from '../dom.js';
-import { byteRate, partitionName, UNKNOWN } from '../format.js';
-import { card, empty, link, muted } from './basics.js';
+import { byteRate, UNKNOWN } from '../format.js';
+import { card, empty, muted, partitionLink } from './basics.js';
 import { table } from './table.js';
 
 const PAGE_SIZE = 8;
 
-function goals({ brokers, moves }) {
+function goals({ brokers, topics, rebalancing }) {
   return [
-    ...(moves.rebalancing ? ['Rebalancing'] : []),
+    ...(rebalancing ? ['Rebalancing'] : []),
     ...brokers.filter(({ state }) => state === 'DECOMMISSIONING').map(({ id }) => `Decommissioning broker ${id}`),
-    ...Object.entries(moves.replicationFactors).map(([topic, factor]) => `Replication factor ${factor} for ${topic}`),
+    ...topics
+      .filter((topic) => topic.targetReplicationFactor > 0)
+      .map((topic) => `Replication factor ${topic.targetReplicationFactor} for ${topic.name}`),
   ];
 }
 
-const progress = ({ percentCopied }) =>
+const progress = ({ reassignment: { percentCopied } }) =>
   percentCopied < 0 ? UNKNOWN : [h('progress', { max: 100, value: percentCopied }), `${percentCopied} %`];
 
 /** Creates the view of the replicas that are being moved. It takes the cluster, and is empty while nothing moves. */
@@ -23,20 +25,21 @@ export function reassignments() {
       {
         label: 'Partition',
         class: 'name',
-        cell: ({ id }) => link(partitionName(id), 'topic', { name: id.topic, partition: id.partition }),
+        cell: partitionLink,
       },
-      { label: 'From brokers', cell: ({ from }) => from.join(', ') },
-      { label: 'To brokers', cell: ({ to }) => to.join(', ') },
+      { label: 'From brokers', cell: ({ reassignment }) => reassignment.fromBrokers.join(', ') },
+      { label: 'To brokers', cell: ({ reassignment }) => reassignment.toBrokers.join(', ') },
       { label: 'Copied', cell: progress },
     ],
     PAGE_SIZE,
   );
 
   return (cluster) => {
-    const { running, throttleBytesPerSecond } = cluster.moves;
+    const running = cluster.partitions.filter(({ reassignment }) => reassignment);
+    const throttle = cluster.moveThrottleBytesPerSecond;
     const facts = goals(cluster);
     if (facts.length === 0 && running.length === 0) return null;
-    if (throttleBytesPerSecond > 0) facts.push(`at most ${byteRate(throttleBytesPerSecond)} per broker`);
+    if (throttle > 0) facts.push(`at most ${byteRate(throttle)} per broker`);
     return card(
       'Reassignments',
       muted(facts.join(' · ')),

@@ -1,94 +1,78 @@
-import { get } from '../api.js';
-import { decode, preview } from '../bytes.js';
+import { sleep } from '../api.js';
 import { h, redraw } from '../dom.js';
-import { bytes, count, dateTime, plural, UNKNOWN } from '../format.js';
+import { count, inputTime } from '../format.js';
 import { fillBackward } from '../paging.js';
+import { findOffset, ISOLATION_LEVELS, READ_UNCOMMITTED, readBounds, readRange } from '../records.js';
 import {
   badge,
   button,
   card,
   checkbox,
+  choice,
   empty,
   failure,
   field,
   form,
   input,
-  muted,
   notice,
-  select,
   spinner,
 } from './basics.js';
 import { produceForm } from './produce-form.js';
-import { recordDetail } from './record-detail.js';
+import { recordList } from './record-list.js';
 
 const PAGE_SIZE = 50;
 const FOLLOW_INTERVAL_MS = 1_000;
-/** Bounds the search for a page of records among aborted ones. */
-const MAX_REQUESTS = 100;
 const STARTS = [
   ['newest', 'Newest'],
   ['oldest', 'Oldest'],
   ['offset', 'Offset'],
   ['time', 'Time'],
 ];
-const ISOLATION_LEVELS = [
-  ['read_uncommitted', 'read_uncommitted'],
-  ['read_committed', 'read_committed'],
-];
 
 /** Creates the view of one topic's records. It takes the number of partitions. */
-export function recordBrowser(topic, partition, signal) {
+export function recordBrowser({ topic, topicId, partition, offset }, signal) {
   const inputs = {
     partition: String(partition),
-    start: 'newest',
-    offset: '0',
+    start: offset ? 'offset' : 'newest',
+    offset: offset ?? '0',
     time: '',
-    isolation: 'read_uncommitted',
+    isolationLevel: READ_UNCOMMITTED,
     follow: false,
   };
+  const rows = recordList({ topic, topicId });
   /** What the list shows, which differs from the inputs while the user edits them. */
   let source;
   let page = null;
   let isLoading = false;
   let error = null;
-  let selected = null;
   let producer = null;
   /** Identifies the latest read, so that earlier ones stop. */
   let generation = 0;
 
-  /** Reads a page, with several requests if records are large. Returns null if a later read has started. */
-  async function read(start, untilOffset = Infinity) {
-    const own = generation;
-    let result = null;
-    for (let requests = 0; requests < MAX_REQUESTS; requests++) {
-      const from = result ? { offset: result.nextOffset } : start;
-      const response = await get('records', { ...source, ...from, limit: PAGE_SIZE - (result?.records.length ?? 0) });
-      if (own !== generation || signal.aborted) return null;
-      const records = response.records
-        .filter(({ offset }) => offset < untilOffset)
-        .map((record) => ({ ...record, key: decode(record.key), value: decode(record.value) }));
-      untilOffset = Math.min(untilOffset, response.endOffset);
-      result = {
-        ...response.position,
-        fromOffset: result?.fromOffset ?? response.fromOffset,
-        nextOffset: Math.min(response.position.nextOffset, untilOffset),
-        endOffset: response.endOffset,
-        records: [...(result?.records ?? []), ...records],
-      };
-      if (result.records.length >= PAGE_SIZE || result.nextOffset >= untilOffset) break;
-    }
-    return result;
+  /**
+   * Reads a page from `offset` or `timestampMs`, but from at most `last` offsets before the end. Returns null if a later
+   * read has started.
+   */
+  async function read({ offset = 0, timestampMs, last = Infinity }, untilOffset = Infinity, knownBounds) {
+    const [own, from] = [generation, source];
+    const bounds = knownBounds ?? (await readBounds(from));
+    const { logStartOffset, endOffset } = bounds;
+    const wanted = timestampMs === undefined ? offset : await findOffset(from, { timestampMs });
+    const fromOffset = Math.max(logStartOffset, endOffset - last, wanted < 0 ? endOffset : Math.min(wanted, endOffset));
+    const range = await readRange(from, fromOffset, Math.min(untilOffset, endOffset), PAGE_SIZE);
+    return own !== generation || signal.aborted ? null : { ...bounds, ...range, fromOffset };
   }
 
   async function load(start, untilOffset) {
     const own = ++generation;
     const isNewestFirst = inputs.start === 'newest';
     isLoading = true;
-    error = selected = null;
+    error = null;
+    rows.close();
     try {
       let result = await read(start, untilOffset);
       if (result && (start.last || untilOffset)) {
-        result = await fillBackward(result, PAGE_SIZE, (offset, until) => read({ offset }, until));
+        result = await fillBackward(result, PAGE_SIZE, (offset, until) => read({ offset }, until, result));
       }
       if (!result) return;
       page = { ...result, isNewestFirst };
@@ -105,9 +89,9 @@ export function recordBrowser(topic, partition, signal) {
   /** Appends new records. If they arrive faster than a page per interval, it skips to the newest. */
   async function follow(own) {
     for (;;) {
-      await new Promise((resolve) => setTimeout(resolve, FOLLOW_INTERVAL_MS));
+      await sleep(FOLLOW_INTERVAL_MS);
       if (!inputs.follow || own !== generation || signal.aborted) return;
-      if (document.hidden || selected) continue;
+      if (document.hidden || rows.isOpen()) continue;
       try {
         const more = await read({ offset: page?.nextOffset, last: PAGE_SIZE });
         if (!more || !inputs.follow) return;
@@ -124,21 +108,19 @@ export function recordBrowser(topic, partition, signal) {
 
   function seek() {
     if (inputs.start !== 'newest') inputs.follow = false;
-    if (inputs.start === 'time')
-      inputs.time ||= dateTime(Date.now() - 60_000)
-        .slice(0, 19)
-        .replace(' ', 'T');
-    source = { topic, partition: inputs.partition, isolation: inputs.isolation };
+    if (inputs.start === 'time') inputs.time ||= inputTime(Date.now() - 60_000);
+    source = { topic, topicId, partition: Number(inputs.partition), isolationLevel: inputs.isolationLevel };
     const starts = {
       newest: { last: PAGE_SIZE },
       oldest: {},
-      offset: { offset: inputs.offset },
+      offset: { offset: Number(inputs.offset) },
       time: { timestampMs: Math.max(0, new Date(inputs.time).getTime()) },
     };
     load(starts[inputs.start]);
   }
 
-  function seekToNewest() {
+  function seekToNewest(partition = inputs.partition) {
+    inputs.partition = String(partition);
     inputs.start = 'newest';
     seek();
   }
@@ -147,15 +129,6 @@ export function recordBrowser(topic, partition, signal) {
     inputs.follow = false;
     load(start, untilOffset);
   }
-
-  const choice = (label, name, options) =>
-    field(
-      label,
-      select(label, options, inputs[name], (value) => {
-        inputs[name] = value;
-        seek();
-      }),
-    );
 
   const toolbar = (partitions) =>
     form(
@@ -171,8 +144,8 @@ export function recordBrowser(topic, partition, signal) {
           onChange: () => /^\d+$/.test(inputs.partition) && inputs.partition < partitions && seek(),
         }),
       ),
-      choice('Isolation level', 'isolation', ISOLATION_LEVELS),
-      choice('Start at', 'start', STARTS),
+      choice('Isolation level', inputs, 'isolationLevel', ISOLATION_LEVELS, seek),
+      choice('Start at', inputs, 'start', STARTS, seek),
       inputs.start === 'offset' &&
         field('First offset', input(inputs, 'offset', { type: 'number', min: 0, required: true, class: 'wide' })),
       inputs.start === 'time' &&
@@ -180,34 +153,6 @@ export function recordBrowser(topic, partition, signal) {
       h('button', null, inputs.start === 'newest' ? 'Refresh' : 'Seek'),
       checkbox('Follow', inputs, 'follow', () => inputs.follow && seekToNewest()),
     );
-
-  function row(record) {
-    const isSelected = selected?.offset === record.offset;
-    const toggle = () => {
-      selected = isSelected
-        ? null
-        : { offset: record.offset, view: recordDetail({ ...source, offset: record.offset }) };
-      redraw();
-    };
-    return [
-      h(
-        'tr.record',
-        { onclick: toggle, class: isSelected && 'selected' },
-        h('td.number', null, h('button', { type: 'button', 'aria-expanded': String(isSelected) }, record.offset)),
-        h('td.muted', null, dateTime(record.timestampMs)),
-        h('td.data', null, record.key ? content(record.key) : muted(UNKNOWN)),
-        h('td.data', null, record.value ? content(record.value) : badge('Tombstone', 'neutral')),
-        h(
-          'td.number',
-          null,
-          record.transactional && tag(record.offset >= page.lastStableOffset ? 'unstable' : 'transactional'),
-          record.headerCount > 0 && tag(plural(record.headerCount, 'header')),
-        ),
-        h('td.number.muted', null, bytes(record.value?.size)),
-      ),
-      isSelected && h('tr.selected', null, h('td', { colspan: 6 }, selected.view())),
-    ];
-  }
 
   function list() {
     if (!page) return error ? failure(error, seek) : spinner();
@@ -218,29 +163,7 @@ export function recordBrowser(topic, partition, signal) {
       error && notice('warn', `Retrying: ${error.message}`),
       records.length === 0
         ? noRecords(page)
-        : h(
-            'div.scroll',
-            null,
-            h(
-              'table.records',
-              null,
-              h(
-                'thead',
-                null,
-                h(
-                  'tr',
-                  null,
-                  h('th.number', null, 'Offset'),
-                  h('th', null, 'Timestamp'),
-                  h('th', null, 'Key'),
-                  h('th', null, 'Value'),
-                  h('th', { 'aria-label': 'Attributes' }),
-                  h('th.number', null, 'Size'),
-                ),
-              ),
-              h('tbody', null, (page.isNewestFirst ? records.toReversed() : records).map(row)),
-            ),
-          ),
+        : rows.view(page.isNewestFirst ? records.toReversed() : records, { lastStableOffset }),
       h(
         'div.pager',
         null,
@@ -259,11 +182,12 @@ export function recordBrowser(topic, partition, signal) {
 
   seek();
   return (partitions) => [
-    producer?.(source.partition),
+    producer?.(partitions),
     card(
       'Records',
       [
-        inputs.follow && (selected ? badge('Paused while a record is open', 'neutral') : badge('Following', 'good')),
+        inputs.follow &&
+          (rows.isOpen() ? badge('Paused while a record is open', 'neutral') : badge('Following', 'good')),
         !producer &&
           button('Produce a record', () => (producer = produceForm(topic, seekToNewest, () => (producer = null)))),
       ],
@@ -272,10 +196,6 @@ export function recordBrowser(topic, partition, signal) {
     ),
   ];
 }
-
-const tag = (text) => h('span.tag', null, text);
-
-const content = (data) => (data.size === 0 ? muted('empty') : [data.text === null && tag('hex'), preview(data)]);
 
 function noRecords({ fromOffset, nextOffset, endOffset, logStartOffset, highWatermark }) {
   if (logStartOffset === highWatermark)

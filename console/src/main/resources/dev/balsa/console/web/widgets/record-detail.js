@@ -1,17 +1,32 @@
-import { get, url } from '../api.js';
-import { asHexDump, asJson, asText, decode, preview } from '../bytes.js';
+import { asHexDump, asJson, asText, decode, fromBase64, preview, reveal } from '../bytes.js';
 import { h, redraw } from '../dom.js';
-import { bytes, count } from '../format.js';
-import { failure, muted, segments, spinner } from './basics.js';
+import { bytes, count, dateTime } from '../format.js';
+import { readRecord } from '../records.js';
+import { button, failure, muted, segments, spinner } from './basics.js';
+
+const MAX_FIELD_BYTES = 256 << 10;
+const MAX_HEADER_BYTES = 2 << 10;
+const MAX_HEADERS = 200;
+
+function prefix(base64, maxBytes) {
+  const whole = fromBase64(base64);
+  return decode(whole.subarray(0, maxBytes), whole.length);
+}
+
+function save(base64, download) {
+  const href = URL.createObjectURL(new Blob([fromBase64(base64)], { type: 'application/octet-stream' }));
+  Object.assign(document.createElement('a'), { href, download }).click();
+  URL.revokeObjectURL(href);
+}
 
 /** Loads one record and creates its view. */
-export function recordDetail(address) {
+export function recordDetail(address, permalink) {
   let view;
 
   async function load() {
     view = spinner;
     try {
-      view = recordView(await get('record', address), address);
+      view = recordView(await readRecord(address), address, permalink);
     } catch (error) {
       view = () => failure(error, load);
     }
@@ -22,24 +37,27 @@ export function recordDetail(address) {
   return () => view();
 }
 
-function recordView(record, address) {
+function recordView(record, address, permalink) {
   const name = `${address.topic}-${address.partition}-${address.offset}.bin`;
-  const key = fieldView('Key', decode(record.key), 'None');
+  const key = fieldView('Key', record.hasKey && prefix(record.key, MAX_FIELD_BYTES), 'None');
   const value = fieldView(
     'Value',
-    decode(record.value),
+    !record.nullValue && prefix(record.value, MAX_FIELD_BYTES),
     'None: this record is a tombstone',
-    h('a', { href: url('record/value', address), download: name }, 'Download'),
+    button('Download', () => save(record.value, name), { class: 'plain' }),
   );
-  const headers = record.headers.map((header) =>
-    h(
-      'div',
-      null,
-      h('dt', null, preview(decode(header.key))),
-      h('dd', null, header.value ? preview(decode(header.value)) : muted('null')),
-    ),
-  );
-  const omitted = record.headerCount - headers.length;
+  const headers = record.headers
+    .slice(0, MAX_HEADERS)
+    .map((header) =>
+      h(
+        'div',
+        null,
+        h('dt', null, reveal(header.key.slice(0, MAX_HEADER_BYTES))),
+        h('dd', null, header.nullValue ? muted('null') : preview(prefix(header.value, MAX_HEADER_BYTES))),
+      ),
+    );
+  const omitted = record.headers.length - headers.length;
+  const { producer } = record;
   return () =>
     h(
       'div.record-detail',
@@ -55,8 +73,16 @@ function recordView(record, address) {
           h('header', null, h('h3', null, 'Headers'), omitted > 0 && muted(`${count(omitted)} more are not shown`)),
           headers.length ? h('dl.headers', null, headers) : muted('None'),
         ),
-        record.producer &&
-          muted(`${record.transactional ? 'Transactional' : 'Idempotent'} producer ${record.producer}`),
+      ),
+      h(
+        'footer.controls',
+        null,
+        permalink,
+        muted(`Timestamp ${dateTime(record.timestampMs)}`),
+        producer &&
+          muted(
+            `${producer.isTransactional ? 'Transactional' : 'Idempotent'} producer ${producer.id}, epoch ${producer.epoch}`,
+          ),
       ),
     );
 }

@@ -1,13 +1,12 @@
-// Each broker has a grid with one tile per partition, at the same position on all brokers. The grids are canvases,
-// because there may be tens of thousands of tiles.
+// Each broker has a grid with one tile per partition, grouped by topic and at the same position on all brokers.
+// The grids are canvases, because there may be thousands of tiles.
 import { h, redraw } from '../dom.js';
-import { count, plural, words } from '../format.js';
+import { count, partitionName, plural, words } from '../format.js';
+import { mapLayout } from '../map-layout.js';
 import { color } from '../theme.js';
 import { href } from './basics.js';
 
-const MAX_PITCH = 22;
-const MIN_PITCH = 3;
-const LEGEND = {
+export const LEGEND = {
   leader: 'Leader',
   follower: 'In sync',
   lagging: 'Lagging',
@@ -21,14 +20,14 @@ const painted = new WeakMap();
 /** Classifies a replica for its color. */
 export function replicaKind(partition, replica) {
   if (!replica) return 'absent';
-  return replica.broker === partition.leader && replica.state === 'IN_SYNC'
+  return replica.brokerId === partition.leaderId && replica.state === 'IN_SYNC'
     ? 'leader'
     : (KINDS[replica.state] ?? 'down');
 }
 
 export function replicaText(partition, replica) {
   const state = replicaKind(partition, replica) === 'leader' ? 'Leader' : words(replica.state);
-  return replica.lag > 0 ? `${state}, ${plural(replica.lag, 'entry', 'entries')} behind` : state;
+  return replica.lagEntries > 0 ? `${state}, ${plural(replica.lagEntries, 'entry', 'entries')} behind` : state;
 }
 
 export const legend = () =>
@@ -38,41 +37,40 @@ export const legend = () =>
     Object.entries(LEGEND).map(([kind, label]) => h('li', null, h('i', { class: kind }), label)),
   );
 
-function layout(width, tiles) {
-  const preferredHeight = tiles > 1_000 ? 260 : 130;
-  const pitch = Math.max(MIN_PITCH, Math.min(MAX_PITCH, Math.floor(Math.sqrt((width * preferredHeight) / tiles))));
-  const columns = Math.max(1, Math.floor(width / pitch));
-  return { pitch, columns, height: Math.ceil(tiles / columns) * pitch };
+function paintLabel(context, { name, x, y, width }) {
+  let text = name;
+  for (let length = name.length - 1; length > 0 && context.measureText(text).width > width; length--) {
+    text = `${name.slice(0, length)}…`;
+  }
+  context.fillText(text, x, y + 11);
 }
 
-function paint(canvas, brokerId, partitions, highlighted) {
-  const width = canvas.clientWidth;
-  const inputs = [partitions, brokerId, width, highlighted, color('leader')];
+function paint(canvas, brokerId, partitions, layout, highlighted) {
+  const inputs = [layout, brokerId, highlighted, color('leader')];
   if (painted.get(canvas)?.every((input, i) => input === inputs[i])) return;
   painted.set(canvas, inputs);
 
-  const { pitch, columns, height } = layout(width, partitions.length);
+  const { pitch, width, height, tiles, labels } = layout;
   const size = pitch - Math.ceil(pitch / 8);
   canvas.width = width * devicePixelRatio;
   canvas.height = height * devicePixelRatio;
   canvas.style.height = `${height}px`;
   const context = canvas.getContext('2d');
   context.scale(devicePixelRatio, devicePixelRatio);
+  context.font = `11px ${getComputedStyle(canvas).fontFamily}`;
+  context.fillStyle = color('muted');
+  labels.forEach((label) => paintLabel(context, label));
   partitions.forEach((partition, i) => {
-    const [x, y] = [(i % columns) * pitch, Math.floor(i / columns) * pitch];
+    const { x, y } = tiles[i];
     context.fillStyle = color(
       replicaKind(
         partition,
-        partition.replicas.find(({ broker }) => broker === brokerId),
+        partition.replicas.find((replica) => replica.brokerId === brokerId),
       ),
     );
-    if (pitch < 8) {
-      context.fillRect(x, y, size, size);
-    } else {
-      context.beginPath();
-      context.roundRect(x, y, size, size, size / 5);
-      context.fill();
-    }
+    context.beginPath();
+    context.roundRect(x, y, size, size, size / 5);
+    context.fill();
     if (i === highlighted) {
       context.strokeStyle = color('text');
       context.lineWidth = 2;
@@ -84,12 +82,20 @@ function paint(canvas, brokerId, partitions, highlighted) {
 /** Creates the views of the grids and of their shared tooltip. */
 export function replicaMap() {
   let hover = null;
+  let layout = null;
 
-  function tileAt(event, partitions) {
-    const { pitch, columns } = layout(event.target.clientWidth, partitions.length);
-    const column = Math.floor(event.offsetX / pitch);
-    const index = Math.floor(event.offsetY / pitch) * columns + column;
-    return column < columns && partitions[index] ? { index, x: event.clientX, y: event.clientY } : null;
+  function layoutOf(canvas, topics) {
+    const width = canvas.clientWidth;
+    // The widths of equal columns may be rounded differently.
+    if (layout?.topics !== topics || Math.abs(layout.width - width) > 1)
+      layout = { topics, width, ...mapLayout(topics, width) };
+    return layout;
+  }
+
+  function tileAt({ offsetX, offsetY, clientX, clientY }) {
+    const covers = (start, position) => position >= start && position < start + layout.pitch;
+    const index = layout.tiles.findIndex(({ x, y }) => covers(x, offsetX) && covers(y, offsetY));
+    return index < 0 ? null : { index, x: clientX, y: clientY };
   }
 
   function setHover(tile) {
@@ -97,16 +103,16 @@ export function replicaMap() {
     hover = tile;
   }
 
-  const grid = (broker, partitions) =>
+  const grid = (broker, { topics, partitions }) =>
     h('canvas.tiles', {
       role: 'img',
       'aria-label': `Broker ${broker.id} leads ${count(broker.leaders)} of its ${plural(broker.replicas, 'replica')}`,
-      draw: (canvas) => paint(canvas, broker.id, partitions, hover?.index),
-      onmousemove: (event) => setHover(tileAt(event, partitions)),
+      draw: (canvas) => paint(canvas, broker.id, partitions, layoutOf(canvas, topics), hover?.index),
+      onmousemove: (event) => setHover(tileAt(event)),
       onmouseleave: () => setHover(null),
       onclick(event) {
-        const partition = partitions[tileAt(event, partitions)?.index];
-        if (partition) location.hash = partitionHref(partition);
+        const partition = partitions[tileAt(event)?.index];
+        if (partition) location.hash = href('topic', { name: partition.topic, partition: partition.partition });
       },
     });
 
@@ -116,8 +122,8 @@ export function replicaMap() {
     return h(
       'div.tooltip',
       { role: 'tooltip', style: { left: `${Math.min(hover.x + 14, innerWidth - 330)}px`, top: `${hover.y + 16}px` } },
-      h('strong', null, `${partition.topic}-${partition.number}`),
-      h('span.muted', null, ` term ${partition.term}`),
+      h('strong', null, partitionName(partition)),
+      h('span.muted', null, ` term ${partition.leaderEpoch}`),
       h(
         'ul.legend',
         null,
@@ -126,7 +132,7 @@ export function replicaMap() {
             'li',
             null,
             h('i', { class: replicaKind(partition, replica) }),
-            `Broker ${replica.broker}: ${replicaText(partition, replica)}`,
+            `Broker ${replica.brokerId}: ${replicaText(partition, replica)}`,
           ),
         ),
       ),
@@ -135,6 +141,3 @@ export function replicaMap() {
 
   return { grid, tooltip };
 }
-
-export const partitionHref = ({ topic, number, internal }) =>
-  href('topic', internal ? { name: topic } : { name: topic, partition: number });

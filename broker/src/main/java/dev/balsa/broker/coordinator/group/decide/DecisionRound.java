@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * which batches bursts without a rebalance delay. Single use.
  */
 public final class DecisionRound {
+    private static final int MAX_SUBSCRIPTION_CHARS = 1 << 20;
+
     private final MemberDecider members;
     private final ClassicDecider classic;
     private final OffsetDecider offsets;
@@ -32,6 +34,7 @@ public final class DecisionRound {
     private final SortedMap<String, List<GroupEvent>> reasons = new TreeMap<>();
     private final GroupsState initial;
     private GroupsState state;
+    private long subscriptionChars;
 
     /**
      * @param state includes uncommitted records
@@ -56,6 +59,11 @@ public final class DecisionRound {
 
     public List<GroupRecord> records() {
         return List.copyOf(records);
+    }
+
+    /** Whether further requests should go to another round. A small heartbeat can rewrite a large subscription. */
+    public boolean isFull() {
+        return subscriptionChars >= MAX_SUBSCRIPTION_CHARS;
     }
 
     /**
@@ -118,6 +126,7 @@ public final class DecisionRound {
             case GroupRequest.ClassicHeartbeat beat -> ClassicDecider.heartbeat(state, beat);
             case GroupRequest.PhaseTimeout timeout -> ClassicRebalancer.timeOut(state, timeout);
             case GroupRequest.RemoveMember remove -> MemberDecider.remove(state, remove);
+            case GroupRequest.RevokeAll revoke -> MemberDecider.revokeAll(state, revoke);
             case GroupRequest.Expire expire -> MemberDecider.expire(state, expire);
             case GroupRequest.Commit commit -> OffsetDecider.commit(state, commit, catalog);
             case GroupRequest.CommitInTransaction commit -> TransactionalOffsetDecider.commit(state, commit, catalog);
@@ -162,8 +171,20 @@ public final class DecisionRound {
         if (!more.isEmpty()) {
             quota.add(state, more);
             records.addAll(more);
+            more.forEach(record -> subscriptionChars += subscriptionChars(record));
             state = state.apply(more, nowMs);
         }
+    }
+
+    private static long subscriptionChars(GroupRecord record) {
+        List<String> topics = switch (record) {
+            case GroupRecord.MemberStored stored ->
+                stored.profile().subscription().topics();
+            case GroupRecord.MemberReplaced replaced ->
+                replaced.profile().subscription().topics();
+            default -> List.of();
+        };
+        return topics.stream().mapToLong(String::length).sum();
     }
 
     /**

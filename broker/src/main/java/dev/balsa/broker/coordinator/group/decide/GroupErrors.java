@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates the errors with which the coordinator rejects requests. */
 public final class GroupErrors {
+    /** The metadata of a fencing error in a group with server-side assignment: the contested instance id. */
+    public static final String INSTANCE_ID = "instance_id";
+
     private GroupErrors() {}
 
     /**
@@ -23,7 +26,7 @@ public final class GroupErrors {
         if (member == null) {
             // Only recently replaced member ids are kept, but the current holder of an instance id is always known.
             throw group != null && group.instance(instanceId) != null
-                    ? fencedInstance()
+                    ? fencedInstance().failure().with(INSTANCE_ID, instanceId).toException()
                     : unknownMember(group, memberId);
         }
         if (memberEpoch < member.joinEpoch() || memberEpoch > member.epoch()) {

@@ -34,7 +34,7 @@ public sealed interface GroupRequest {
      * @param sessionTimeoutMs 0 for unchanged or default, as for the next two parameters
      * @param assignor not yet validated; empty for unchanged or no preference
      * @param isIncremental whether the client reports its partitions only when they change, and has one heartbeat in
-     *     flight, as Kafka clients do
+     *     flight, as Kafka clients do. Kafka's rules for names and static members then apply.
      */
     record Heartbeat(
             String group,
@@ -108,9 +108,17 @@ public sealed interface GroupRequest {
         }
     }
 
-    /** @param keepPartitions set by a static member that intends to return */
-    record Leave(String group, String memberId, long memberEpoch, boolean keepPartitions, String cause)
-            implements GroupRequest {}
+    /**
+     * @param instanceId must be the member's, unless empty
+     * @param keepPartitions set by a static member that intends to return
+     */
+    record Leave(
+            String group, String memberId, String instanceId, long memberEpoch, boolean keepPartitions, String cause)
+            implements GroupRequest {
+        public Leave(String group, String memberId, long memberEpoch, boolean keepPartitions, String cause) {
+            this(group, memberId, "", memberEpoch, keepPartitions, cause);
+        }
+    }
 
     /**
      * Removes a member that timed out.
@@ -178,8 +186,9 @@ public sealed interface GroupRequest {
                 this(topic, topicId, partition, offset, leaderEpoch, metadata, expected, false);
             }
 
-            public static Offset removal(String topic, int partition) {
-                return new Offset(topic, null, partition, 0, CommittedOffset.NO_EPOCH, "", OptionalLong.empty(), true);
+            public static Offset removal(String topic, @Nullable UUID topicId, int partition) {
+                return new Offset(
+                        topic, topicId, partition, 0, CommittedOffset.NO_EPOCH, "", OptionalLong.empty(), true);
             }
 
             public TopicCatalog.@Nullable Topic findTopic(TopicCatalog catalog) {
@@ -218,6 +227,9 @@ public sealed interface GroupRequest {
     }
 
     record RemoveGroup(String group) implements GroupRequest {}
+
+    /** Makes every member revoke all of its partitions and join or wait for them again. For fault injection. */
+    record RevokeAll(String group) implements GroupRequest {}
 
     /** Checks for created, deleted or expanded topics. */
     record CheckTopics(String group) implements GroupRequest {}

@@ -34,9 +34,6 @@ public record GroupSettings(
 
     public static final int MAX_PROTOCOLS = 32;
     public static final int MAX_TOPICS = 10_000;
-    public static final int MAX_PATTERN_CHARS = 1_000;
-    /** Limits the compiled RE2 program size, in which repetitions are expanded. */
-    public static final int MAX_PATTERN_STEPS = 1_000;
 
     public static final GroupSettings DEFAULT = new GroupSettings(
             /* minSessionTimeoutMs= */ 6_000,

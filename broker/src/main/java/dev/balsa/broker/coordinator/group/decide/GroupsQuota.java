@@ -14,6 +14,7 @@ import dev.balsa.broker.limit.Limit;
 import dev.balsa.common.error.ErrorReason;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,11 @@ public final class GroupsQuota {
     /** The heap at the last measurement. */
     public long usedBytes() {
         return usedBytes;
+    }
+
+    /** The longest time between two calls of {@link #refresh} while the state is unchanged. */
+    public long sleepNanos() {
+        return grownBytes > 0 || usedBytes > 0 ? TimeUnit.MILLISECONDS.toNanos(REPORT_INTERVAL_MS) : Long.MAX_VALUE;
     }
 
     /** Keeps {@link #usedBytes} current while no request makes the state grow. */

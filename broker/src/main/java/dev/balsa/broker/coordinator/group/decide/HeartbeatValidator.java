@@ -1,11 +1,14 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.config.GroupOptions;
 import dev.balsa.broker.coordinator.group.assign.Assignor;
 import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.NamePattern;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /** Validates heartbeats and fills in server-side defaults. */
@@ -26,7 +29,9 @@ final class HeartbeatValidator {
         if (heartbeat.memberEpoch() < 0) {
             throw GroupErrors.invalid("member_epoch is " + heartbeat.memberEpoch() + "; use 0 to join");
         }
-        if (!heartbeat.instanceId().isEmpty()) {
+        // Kafka accepts any characters in an instance id, and takes an illegal topic name for a missing topic.
+        int instanceChars = heartbeat.instanceId().length();
+        if (instanceChars > (heartbeat.isIncremental() ? TopicName.MAX_LENGTH : 0)) {
             checkInstance(heartbeat.instanceId());
         }
         if (heartbeat.clientId().length() > GroupSettings.MAX_NAME_BYTES) {
@@ -34,7 +39,7 @@ final class HeartbeatValidator {
         }
         Subscription subscription = heartbeat.subscription();
         if (subscription != null) {
-            check(subscription);
+            check(subscription, heartbeat.isIncremental());
         }
     }
 
@@ -48,16 +53,18 @@ final class HeartbeatValidator {
         }
     }
 
-    private static void check(Subscription subscription) throws FailureException {
+    private static void check(Subscription subscription, boolean allowsIllegalNames) throws FailureException {
         if (subscription.topics().size() > GroupSettings.MAX_TOPICS) {
             throw GroupErrors.invalid(
                     "a member may subscribe to " + GroupSettings.MAX_TOPICS + " topics by name; use a pattern");
         }
         for (String topic : subscription.topics()) {
-            TopicName.checkForUsers(topic);
+            if (!allowsIllegalNames || topic.length() > TopicName.MAX_LENGTH) {
+                TopicName.checkForUsers(topic);
+            }
         }
         if (!subscription.pattern().isEmpty()) {
-            Subscriptions.checkPattern(subscription.pattern());
+            NamePattern.compile("topic", subscription.pattern());
         }
     }
 
@@ -66,15 +73,16 @@ final class HeartbeatValidator {
      *
      * @param before null for a new member
      */
-    MemberProfile profile(GroupRequest.Heartbeat heartbeat, @Nullable MemberProfile before) throws FailureException {
+    MemberProfile profile(GroupRequest.Heartbeat heartbeat, @Nullable MemberProfile before, TopicCatalog catalog)
+            throws FailureException {
+        // Kafka clients never choose their timeouts, so they follow each change of the group's options.
+        MemberProfile kept = heartbeat.isIncremental() ? null : before;
         int sessionMs = orDefault(
                 heartbeat.sessionTimeoutMs(),
-                before == null ? settings.defaultSessionTimeoutMs() : before.sessionTimeoutMs());
+                kept == null ? defaultSessionMs(heartbeat.group(), catalog) : kept.sessionTimeoutMs());
         int heartbeatMs = orDefault(
                 heartbeat.heartbeatIntervalMs(),
-                before == null
-                        ? Math.min(settings.defaultHeartbeatIntervalMs(), Math.max(1, sessionMs / 3))
-                        : before.heartbeatIntervalMs());
+                kept == null ? defaultHeartbeatMs(heartbeat.group(), catalog, sessionMs) : kept.heartbeatIntervalMs());
         int rebalanceMs = orDefault(
                 heartbeat.rebalanceTimeoutMs(),
                 before == null ? settings.defaultRebalanceTimeoutMs() : before.rebalanceTimeoutMs());
@@ -113,6 +121,21 @@ final class HeartbeatValidator {
                 sessionMs,
                 heartbeatMs,
                 rebalanceMs);
+    }
+
+    private int defaultSessionMs(String group, TopicCatalog catalog) {
+        OptionalInt configured = catalog.groupOption(group, GroupOptions.SESSION_TIMEOUT_MS);
+        return configured.isEmpty()
+                ? settings.defaultSessionTimeoutMs()
+                : Math.clamp(configured.getAsInt(), settings.minSessionTimeoutMs(), settings.maxSessionTimeoutMs());
+    }
+
+    private int defaultHeartbeatMs(String group, TopicCatalog catalog, int sessionMs) {
+        return Math.clamp(
+                sessionMs / 3,
+                1,
+                catalog.groupOption(group, GroupOptions.HEARTBEAT_INTERVAL_MS)
+                        .orElse(settings.defaultHeartbeatIntervalMs()));
     }
 
     private static int orDefault(int requested, int defaultValue) {

@@ -15,6 +15,7 @@ import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,11 +39,17 @@ final class MemberDecider {
             throws FailureException {
         validator.check(heartbeat);
         if (heartbeat.memberEpoch() == 0) {
-            return join(state.groupOrNew(heartbeat.group(), nowMs), heartbeat);
+            return join(state.groupOrNew(heartbeat.group(), nowMs), heartbeat, catalog);
         }
         Group group = state.group(heartbeat.group());
+        if (heartbeat.isIncremental()) {
+            checkInstance(group, heartbeat.memberId(), heartbeat.instanceId());
+        }
         Member member =
                 GroupErrors.requireMember(group, heartbeat.memberId(), heartbeat.instanceId(), heartbeat.memberEpoch());
+        if (member.away() && heartbeat.isIncremental()) {
+            throw GroupErrors.failure(ErrorReason.FENCED_MEMBER_EPOCH, "the member has left; join again");
+        }
         if (group == null || member.away()) {
             // A delayed heartbeat, sent before the member left.
             return Decision.NO_OP;
@@ -50,7 +57,22 @@ final class MemberDecider {
         return renew(group, member, heartbeat, catalog);
     }
 
-    private Decision join(Group group, GroupRequest.Heartbeat heartbeat) throws FailureException {
+    /** Checks that the instance id, unless it is empty, belongs to the member. */
+    private static void checkInstance(@Nullable Group group, String memberId, String instanceId)
+            throws FailureException {
+        if (group == null || instanceId.isEmpty()) {
+            return;
+        }
+        Member holder = group.instance(instanceId);
+        if (holder == null) {
+            throw GroupErrors.unknownMember(null, memberId);
+        }
+        if (!holder.id().equals(memberId)) {
+            throw GroupErrors.fencedInstance();
+        }
+    }
+
+    private Decision join(Group group, GroupRequest.Heartbeat heartbeat, TopicCatalog catalog) throws FailureException {
         Subscription subscription = heartbeat.subscription();
         if (subscription == null) {
             throw GroupErrors.invalid("cannot join without a subscription; specify topics or a pattern");
@@ -58,17 +80,23 @@ final class MemberDecider {
         if (group.classic() != null && !group.members().isEmpty()) {
             throw GroupErrors.otherGroupType(group);
         }
-        if (group.successorOf(heartbeat.memberId()) != null) {
+        if (!heartbeat.isIncremental() && group.successorOf(heartbeat.memberId()) != null) {
             throw GroupErrors.fencedInstance();
         }
         Member known = group.member(heartbeat.memberId());
-        MemberProfile profile = validator.profile(heartbeat, known == null ? null : known.profile());
+        MemberProfile profile = validator.profile(heartbeat, known == null ? null : known.profile(), catalog);
         if (known != null) {
             return rejoin(group, known, profile);
         }
         long epoch = group.epoch() + 1;
         Member before = group.instance(heartbeat.instanceId());
         if (before != null) {
+            if (heartbeat.isIncremental() && !before.away()) {
+                throw GroupErrors.failure(
+                        ErrorReason.UNRELEASED_INSTANCE_ID,
+                        "member " + TopicName.quoted(before.id())
+                                + " has this instance id; close it, wait for its session to expire, or use another instance id");
+            }
             if (heartbeat.lastEpoch() > 0 && before.joinEpoch() > heartbeat.lastEpoch()) {
                 // A zombie: the current holder of the instance id joined after this member's last epoch.
                 throw GroupErrors.fencedInstance();
@@ -99,7 +127,7 @@ final class MemberDecider {
 
     private Decision renew(Group group, Member member, GroupRequest.Heartbeat heartbeat, TopicCatalog catalog)
             throws FailureException {
-        Decision decision = updateProfile(group, member, validator.profile(heartbeat, member.profile()));
+        Decision decision = updateProfile(group, member, validator.profile(heartbeat, member.profile(), catalog));
         // A heartbeat with an older epoch may predate the current revocation, so it cannot acknowledge it.
         GroupRequest.Owned reported = heartbeat.owned();
         if (reported == null || heartbeat.memberEpoch() != member.epoch()) {
@@ -142,6 +170,7 @@ final class MemberDecider {
 
     static Decision leave(GroupsState state, GroupRequest.Leave leave) throws FailureException {
         Group group = state.group(leave.group());
+        checkInstance(group, leave.memberId(), leave.instanceId());
         Member member = group == null ? null : group.member(leave.memberId());
         if (group == null || member == null || group.classic() != null) {
             throw GroupErrors.unknownMember(group, leave.memberId());
@@ -181,6 +210,24 @@ final class MemberDecider {
             throw GroupErrors.fencedInstance();
         }
         return remove(group, member, GroupEvent.of(Cause.MEMBER_LEFT, member.profile(), remove.cause()));
+    }
+
+    /** The members of a classic group revoke by themselves when they are told to join again. */
+    static Decision revokeAll(GroupsState state, GroupRequest.RevokeAll revoke) {
+        Group group = state.group(revoke.group());
+        if (group == null || group.members().isEmpty()) {
+            return Decision.NO_OP;
+        }
+        List<GroupRecord> records = new ArrayList<>();
+        for (Member member : group.members().values()) {
+            if (group.classic() == null && !member.away() && !member.assigned().isEmpty()) {
+                SortedMap<PartitionKey, Long> revoking = new TreeMap<>(member.revoking());
+                revoking.putAll(member.assigned());
+                records.add(new PartitionsChanged(
+                        group.name(), member.id(), group.epoch() + 1, new TreeMap<>(), revoking, member.target()));
+            }
+        }
+        return Decision.of(records, GroupEvent.ofGroup(Cause.TOPICS_CHANGED, "forced by fault injection"));
     }
 
     static Decision expire(GroupsState state, GroupRequest.Expire expire) {

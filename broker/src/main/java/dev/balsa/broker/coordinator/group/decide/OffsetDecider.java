@@ -129,10 +129,7 @@ final class OffsetDecider {
                     "there is no topic " + TopicName.quoted(offset.topic()) + (id == null ? "" : " with id " + id));
         }
         if (offset.partition() < 0 || offset.partition() >= topic.partitions()) {
-            throw GroupErrors.failure(
-                    ErrorReason.UNKNOWN_PARTITION,
-                    "topic " + TopicName.quoted(topic.name()) + " has partitions 0 to " + (topic.partitions() - 1)
-                            + ", not " + offset.partition());
+            throw unknownPartition(topic, offset.partition()).toException();
         }
         if (offset.offset() < 0) {
             throw GroupErrors.invalid("offset " + offset.offset() + " is negative");
@@ -143,6 +140,13 @@ final class OffsetDecider {
                     "an offset's metadata may have " + GroupSettings.MAX_METADATA_BYTES + " bytes");
         }
         return new PartitionKey(topic.id(), offset.partition());
+    }
+
+    private static Failure unknownPartition(TopicCatalog.Topic topic, int partition) {
+        return Failure.of(
+                ErrorReason.UNKNOWN_PARTITION,
+                "topic " + TopicName.quoted(topic.name()) + " has partitions 0 to " + (topic.partitions() - 1)
+                        + ", not " + partition);
     }
 
     static void checkOwner(@Nullable Member member, GroupRequest.Commit commit, PartitionKey partition)
@@ -243,6 +247,11 @@ final class OffsetDecider {
         List<@Nullable Failure> failures = new ArrayList<>();
         SortedSet<PartitionKey> removed = new TreeSet<>();
         for (PartitionKey partition : remove.partitions()) {
+            TopicCatalog.Topic topic = catalog.byId(partition.topicId());
+            if (topic != null && (partition.partition() < 0 || partition.partition() >= topic.partitions())) {
+                failures.add(unknownPartition(topic, partition.partition()));
+                continue;
+            }
             if (subscribed.contains(partition.topicId())) {
                 failures.add(Failure.of(
                         ErrorReason.GROUP_SUBSCRIBED_TO_TOPIC,

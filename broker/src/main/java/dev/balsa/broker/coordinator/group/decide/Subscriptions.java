@@ -1,14 +1,9 @@
 package dev.balsa.broker.coordinator.group.decide;
 
-import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.Subscription;
-import dev.balsa.broker.error.Failure;
-import dev.balsa.broker.error.FailureException;
-import dev.balsa.common.error.ErrorReason;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,37 +13,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/**
- * Resolves subscriptions against one topic catalog. Patterns use RE2 for linear-time matching. Their program size is
- * limited because the matcher recurses once per instruction.
- */
+/** Resolves subscriptions against one topic catalog. Their patterns are already validated. */
 final class Subscriptions {
     private final TopicCatalog catalog;
     private final Map<Subscription, SortedSet<UUID>> byPattern = new HashMap<>();
 
     Subscriptions(TopicCatalog catalog) {
         this.catalog = catalog;
-    }
-
-    /** @throws FailureException {@code INVALID_PATTERN} */
-    static void checkPattern(String pattern) throws FailureException {
-        try {
-            if (pattern.length() > GroupSettings.MAX_PATTERN_CHARS) {
-                throw new PatternSyntaxException("it has " + pattern.length() + " characters");
-            }
-            checkExpansion(pattern);
-            int steps = Pattern.compile(pattern).programSize();
-            if (steps > GroupSettings.MAX_PATTERN_STEPS) {
-                throw new PatternSyntaxException(
-                        "it is too complex: " + steps + " steps, at most " + GroupSettings.MAX_PATTERN_STEPS);
-            }
-        } catch (PatternSyntaxException e) {
-            throw Failure.of(
-                            ErrorReason.INVALID_PATTERN,
-                            "invalid topic pattern: " + e.getMessage() + "; use RE2 syntax, at most "
-                                    + GroupSettings.MAX_PATTERN_CHARS + " characters")
-                    .toException();
-        }
     }
 
     /** Returns the ids of the existing topics that match the subscription. */
@@ -103,27 +74,5 @@ final class Subscriptions {
             }
         }
         return topics;
-    }
-
-    /**
-     * Bounds the program size before compiling, since counted repetitions are expanded. Overestimates by treating all
-     * groups as nested.
-     */
-    private static void checkExpansion(String pattern) {
-        double size = pattern.length();
-        double factor = 1;
-        Matcher repetition =
-                Pattern.compile("([a-z0-9.\\]]?)\\{(?:\\d+,)?(\\d+),?\\}").matcher(pattern);
-        while (repetition.find()) {
-            double count = Math.max(1, Double.parseDouble(repetition.group(2)));
-            if (repetition.group(1).isEmpty()) {
-                factor *= count;
-            } else {
-                size += count;
-            }
-        }
-        if (size * factor > 100_000) {
-            throw new PatternSyntaxException("its repetition counts are too large");
-        }
     }
 }

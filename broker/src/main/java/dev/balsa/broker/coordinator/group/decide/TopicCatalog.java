@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.config.OptionDefinition;
 import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
@@ -8,10 +9,11 @@ import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.metadata.LogCut;
 import java.util.Collection;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** An immutable view of all non-internal topics. */
+/** An immutable view of all non-internal topics, and of the other metadata that groups depend on. */
 public interface TopicCatalog {
     record Topic(String name, UUID id, int partitions) {}
 
@@ -39,5 +41,10 @@ public interface TopicCatalog {
     /** Whether the ACLs let the subscriber describe the topic. */
     default boolean isVisible(Topic topic, Subscription.Viewer viewer) {
         return false;
+    }
+
+    /** Returns the run-time value of a group's numeric option, or else that of all brokers. */
+    default OptionalInt groupOption(String group, OptionDefinition option) {
+        return OptionalInt.empty();
     }
 }

@@ -83,6 +83,10 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     /** A heartbeat renews the session on arrival, however long it is queued afterwards. */
     @Override
     public void onSubmit(CoordinatorRequest command) {
+        if (sessions.isEmpty()) {
+            // The time asleep must not count against the first member.
+            sessions.tick(dependencies.clock().nanos());
+        }
         GroupsState state = runtime.state();
         switch (command.request()) {
             case GroupRequest.Heartbeat beat ->
@@ -117,6 +121,11 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                         round.add(incremental.resolve(offeredIds.resolve(command.request()), round.state()));
                 order.onAccepted(command, round.state());
                 return committed -> respond(command, result, committed);
+            }
+
+            @Override
+            public boolean isFull() {
+                return round.isFull();
             }
 
             @Override
@@ -212,6 +221,14 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                     runtime.state().groups(),
                     empty -> DecisionRound.cleanUp(empty, dependencies.settings(), catalog, logTimeMs));
         }
+    }
+
+    /** Sessions count ticks. Delayed heartbeats, classic phases and abandoned topics all imply a session. */
+    @Override
+    public long sleepNanos(long nowNanos) {
+        return sessions.isEmpty() && markerWaiters.isEmpty() && !isTopicCheckDue
+                ? Math.min(emptyGroups.sleepNanos(nowNanos), quota.sleepNanos())
+                : 0;
     }
 
     /** The heap that the groups take, as of a few seconds ago. Thread-safe. */

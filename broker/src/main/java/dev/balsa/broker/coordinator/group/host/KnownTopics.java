@@ -1,9 +1,12 @@
 package dev.balsa.broker.coordinator.group.host;
 
+import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.config.OptionDefinition;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.LogCut;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -15,6 +18,7 @@ import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.broker.security.access.Resource;
 import java.util.Collection;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +47,8 @@ public final class KnownTopics implements MetadataListener {
     }
 
     /**
-     * Calls {@code changed} on the metadata event loop whenever a topic is created, deleted or expanded, ACLs change,
-     * or the cluster is recovered.
+     * Calls {@code changed} on the metadata event loop whenever a topic is created, deleted or expanded, ACLs or
+     * run-time options change, or the cluster is recovered.
      */
     void listen(Runnable changed) {
         listeners.add(changed);
@@ -60,6 +64,9 @@ public final class KnownTopics implements MetadataListener {
         if (delta.created().isEmpty()
                 && delta.image().fenced().equals(current.catalog().image().fenced())
                 && delta.deleted().isEmpty()
+                && delta.image()
+                        .dynamicConfigs()
+                        .equals(current.catalog().image().dynamicConfigs())
                 && delta.replicaChanges().stream().noneMatch(change -> isCut(change.assignment()))
                 && delta.image().security().isSameAs(current.catalog().image().security())) {
             current = new VersionedCatalog(version, current.catalog());
@@ -118,6 +125,15 @@ public final class KnownTopics implements MetadataListener {
         public boolean isVisible(Topic topic, Subscription.Viewer viewer) {
             return image.security()
                     .allows(viewer.principal(), viewer.host(), AclOperation.DESCRIBE, Resource.topic(topic.name()));
+        }
+
+        @Override
+        public OptionalInt groupOption(String group, OptionDefinition option) {
+            String own = image.configs(ConfigScope.group(group)).get(option.name());
+            String text = own == null
+                    ? image.configs(ConfigScope.CLUSTER).get(GroupOptions.BROKER_PREFIX + option.name())
+                    : own;
+            return text == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(text));
         }
 
         private static Topic topic(TopicImage topic) {

@@ -23,6 +23,10 @@ final class MarkerWaiters {
         }
     }
 
+    boolean isEmpty() {
+        return waiters.isEmpty();
+    }
+
     void onCommit(GroupsState state) {
         release(waiter -> waiter.isStable().test(state.pending()));
     }

@@ -80,6 +80,10 @@ final class MemberSessions {
         return TimeUnit.NANOSECONDS.toMillis(elapsedNanos - lastHeartbeatNanos.getOrDefault(key, elapsedNanos));
     }
 
+    boolean isEmpty() {
+        return lastHeartbeatNanos.isEmpty();
+    }
+
     void tick(long nowNanos) {
         elapsedNanos += Math.clamp(nowNanos - tickedNanos, 0, MAX_STEP_NANOS);
         tickedNanos = nowNanos;

@@ -20,6 +20,7 @@ import dev.balsa.broker.coordinator.group.state.Rebalance;
 import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.NamePattern;
 import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -40,9 +41,9 @@ class GroupDecisionsTest {
 
     @Test
     void boundsRepetitionCountsBeforeCompilingAPattern() throws FailureException {
-        Subscriptions.checkPattern("t-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+        NamePattern.compile("topic", "t-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
         FailureException rejected =
-                assertThrows(FailureException.class, () -> Subscriptions.checkPattern("(ab){100}(cd){100}"));
+                assertThrows(FailureException.class, () -> NamePattern.compile("topic", "(ab){100}(cd){100}"));
         assertTrue(rejected.getMessage().contains("repetition counts"), rejected.getMessage());
     }
 

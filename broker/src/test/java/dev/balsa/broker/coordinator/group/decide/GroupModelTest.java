@@ -68,6 +68,7 @@ class GroupModelTest {
             case 5 -> pick(this::resubscribe);
             case 6, 7, 8, 9, 10 -> pick(this::readAndCommit);
             case 11, 12, 13, 14, 15 -> pick(member -> network.add(member.heartbeat(assignor())));
+            case 16 -> deliver(new GroupRequest.RevokeAll(TestCoordinator.GROUP));
             default -> deliverOne();
         }
     }
@@ -185,7 +186,8 @@ class GroupModelTest {
         } catch (FailureException e) {
             onRejected(request, e);
         }
-        GroupInvariants.check(before, coordinator, context);
+        // Only this request revokes partitions that do not move.
+        GroupInvariants.check(request instanceof GroupRequest.RevokeAll ? null : before, coordinator, context);
         offsetsDoNotRegress();
         consumersAreOwners();
     }

@@ -79,7 +79,7 @@ final class CoordinatorFixture {
                         this::work,
                         () -> Instant.ofEpochMilli(clock.millis()),
                         clock,
-                        (group, term, leader) -> {},
+                        (group, term, leader, _) -> {},
                         group -> new NoReassignment(),
                         retention.dependencies(clock),
                         fatal::add));
@@ -172,7 +172,7 @@ final class CoordinatorFixture {
     void tick(long forMs) {
         for (long ms = 0; ms < forMs; ms += TICK_MS) {
             clock.advanceMs(TICK_MS);
-            raft.tick(clock);
+            raft.tickIfDue(clock);
         }
     }
 

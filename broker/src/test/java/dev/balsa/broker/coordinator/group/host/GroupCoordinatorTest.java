@@ -16,6 +16,7 @@ import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.coordinator.group.state.Subscription;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class GroupCoordinatorTest {
@@ -76,6 +78,26 @@ class GroupCoordinatorTest {
         assertEquals(3, fixture.raft.proposals());
         replies.forEach(reply -> assertNull(reply.join().partFailures().getFirst()));
         assertEquals(499, offset(fixture.read().state(), 3));
+    }
+
+    @Test
+    void heartbeatsThatRewriteALargeSubscriptionDoNotShareAnEntry() {
+        fixture.raft.leadReady(1);
+        List<String> names =
+                IntStream.range(0, 6_000).mapToObj(i -> "t".repeat(200) + i).toList();
+        var _ = fixture.submit(heartbeat("a", 0, null).withSubscription(Subscription.ofTopics(names)), 0);
+        fixture.raft.commitAll();
+        long epoch = member("a").epoch();
+        long before = fixture.raft.proposals();
+        List<CompletableFuture<CoordinatorReply>> replies = new ArrayList<>();
+        for (int timeoutMs = 1; timeoutMs <= 6; timeoutMs++) {
+            var changed = new GroupRequest.Heartbeat(
+                    CoordinatorFixture.GROUP, "a", epoch, "", null, null, 0, 0, 0, timeoutMs, "", "", "", false);
+            replies.add(fixture.submit(changed, 0));
+        }
+        replies.forEach(_ -> fixture.raft.commitAll());
+        replies.forEach(reply -> assertEquals("done", reason(reply)));
+        assertEquals(before + replies.size(), fixture.raft.proposals());
     }
 
     @Test
@@ -176,6 +198,17 @@ class GroupCoordinatorTest {
             }
         }
         assertNull(group().member("a"));
+    }
+
+    @Test
+    void sleepsOnlyWithoutMembers() {
+        fixture.raft.leadReady(1);
+        fixture.tick(2_000);
+        assertTrue(fixture.raft.nextTick(fixture.clock).delayNanos() > 0);
+
+        fixture.joinAndCommit("a");
+        fixture.tick(2_000);
+        assertEquals(0, fixture.raft.nextTick(fixture.clock).delayNanos());
     }
 
     @Test

@@ -1,0 +1,267 @@
+package dev.balsa.broker.api.admin;
+
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.access.AccessControl;
+import dev.balsa.broker.api.routing.ControllerRouter;
+import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.BrokerOptions;
+import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.config.OptionDefinition;
+import dev.balsa.broker.controller.ConfigChange;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.coordinator.group.decide.GroupName;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.ConfigScope;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.TopicDefaultsCache;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.security.access.AclOperation;
+import dev.balsa.broker.security.access.Resource;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.AlterConfigsRequest;
+import dev.balsa.proto.v1.AlterConfigsResponse;
+import dev.balsa.proto.v1.ConfigResourceType;
+import dev.balsa.proto.v1.DescribeConfigsRequest;
+import dev.balsa.proto.v1.DescribeConfigsResponse;
+import dev.balsa.proto.v1.ListConfigResourcesRequest;
+import dev.balsa.proto.v1.ListConfigResourcesResponse;
+import dev.balsa.proto.v1.OptionChange;
+import dev.balsa.proto.v1.OptionEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** The options of topics, groups, brokers and loggers; see {@code config.proto}. Thread-safe and non-blocking. */
+public final class ConfigApi {
+    private static final int MAX_PAGE_SIZE = 10_000;
+
+    private final ControllerRouter controller;
+    private final MetadataSource metadata;
+    private final MetadataPropagation propagation;
+    private final TopicDefaultsCache topicDefaults;
+    private final BrokerConfig config;
+    private final int brokerId;
+    private final AccessControl accessControl;
+    private final OptionDescriptions descriptions;
+
+    public ConfigApi(
+            ControllerRouter controller,
+            MetadataSource metadata,
+            MetadataPropagation propagation,
+            TopicDefaultsCache topicDefaults,
+            BrokerConfig config,
+            int brokerId,
+            AccessControl accessControl) {
+        this.controller = controller;
+        this.metadata = metadata;
+        this.propagation = propagation;
+        this.topicDefaults = topicDefaults;
+        this.config = config;
+        this.brokerId = brokerId;
+        this.accessControl = accessControl;
+        this.descriptions = new OptionDescriptions(config, brokerId);
+    }
+
+    public DescribeConfigsResponse describe(RequestContext context, DescribeConfigsRequest request)
+            throws FailureException {
+        String name = request.getName();
+        accessControl.of(context).require(AclOperation.DESCRIBE_CONFIGS, resource(request.getType(), name));
+        MetadataImage image = metadata.image();
+        List<OptionEntry> options;
+        if (request.getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER_LOGGER) {
+            requireSelf(name);
+            options = LoggerLevels.describe();
+        } else {
+            options = describe(image, scope(request.getType(), name));
+        }
+        return DescribeConfigsResponse.newBuilder().addAllOptions(options).build();
+    }
+
+    private List<OptionEntry> describe(MetadataImage image, ConfigScope scope) throws FailureException {
+        if (scope.equals(ConfigScope.CLUSTER)) {
+            return descriptions.cluster(image);
+        }
+        return switch (scope.type()) {
+            case GROUP -> descriptions.group(image, scope);
+            case BROKER -> {
+                requireSelf(scope.name());
+                yield descriptions.broker(image);
+            }
+            case TOPIC -> {
+                TopicName.check(scope.name());
+                TopicImage topic = image.topic(scope.name());
+                if (topic == null) {
+                    throw Failures.unknownTopic(scope.name()).toException();
+                }
+                yield describe(topic);
+            }
+        };
+    }
+
+    /** Describes a topic that the caller has just created or validated. */
+    public List<OptionEntry> describe(TopicImage topic) {
+        return descriptions.topic(topic, topicDefaults.of(metadata.image()));
+    }
+
+    public CompletableFuture<AlterConfigsResponse> alter(RequestContext context, AlterConfigsRequest request) {
+        return accessControl.audited(
+                context,
+                "AlterConfigs",
+                AclOperation.ALTER_CONFIGS,
+                resource(request.getType(), request.getName()),
+                () -> apply(context, request).thenApply(_ -> AlterConfigsResponse.getDefaultInstance()));
+    }
+
+    private CompletableFuture<?> apply(RequestContext context, AlterConfigsRequest request) throws FailureException {
+        List<ConfigChange> changes = new ArrayList<>();
+        for (OptionChange change : request.getChangesList()) {
+            changes.add(change(change));
+        }
+        if (request.getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER_LOGGER && !request.getReplace()) {
+            requireSelf(request.getName());
+            LoggerLevels.alter(changes, request.getValidateOnly());
+            return CompletableFuture.completedFuture(changes);
+        }
+        ConfigScope scope = scope(request.getType(), request.getName());
+        for (ConfigChange change : changes) {
+            check(scope, change);
+        }
+        var command =
+                new ControllerCommand.AlterConfigs(scope, changes, request.getReplace(), request.getValidateOnly());
+        return controller
+                .submit(context, command, context.timeoutNanos())
+                .thenCompose(_ -> propagation.await(context.timeoutNanos()));
+    }
+
+    /** Checks a change against the configuration file. The controller validates the rest. */
+    private void check(ConfigScope scope, ConfigChange change) throws FailureException {
+        String name = change.name();
+        if (scope.type() == ConfigScope.Type.BROKER) {
+            if (BrokerOptions.ALL.containsKey(name) && !DynamicOptions.ALL.containsKey(name)) {
+                throw Failures.invalid(name + " cannot be changed at run time; " + BrokerOptions.remedyFor(name))
+                        .toException();
+            }
+            OptionDefinition option = DynamicOptions.ALL.get(name);
+            if (option != null
+                    && option.hasEffect()
+                    && name.startsWith(GroupOptions.BROKER_PREFIX)
+                    && !scope.equals(ConfigScope.CLUSTER)) {
+                throw Failures.invalid(name + " cannot differ between brokers; set it for all brokers")
+                        .toException();
+            }
+        }
+        OptionDefinition session = GroupOptions.SESSION_TIMEOUT_MS;
+        int minMs = config.get(BrokerKeys.GROUP_MIN_SESSION_TIMEOUT_MS);
+        int maxMs = config.get(BrokerKeys.GROUP_MAX_SESSION_TIMEOUT_MS);
+        if (change.operation() == ConfigChange.Operation.SET
+                && List.of(session.name(), GroupOptions.BROKER_PREFIX + session.name())
+                        .contains(name)
+                && session.type()
+                        .canonical(change.value())
+                        .map(Integer::parseInt)
+                        .filter(ms -> ms < minMs || ms > maxMs)
+                        .isPresent()) {
+            throw Failure.of(
+                            ErrorReason.INVALID_CONFIG,
+                            name + " must be " + minMs + " to " + maxMs
+                                    + "; for other values, change group.min.session.timeout.ms or group.max.session.timeout.ms")
+                    .toException();
+        }
+    }
+
+    public ListConfigResourcesResponse list(RequestContext context, ListConfigResourcesRequest request)
+            throws FailureException {
+        List<String> names = names(context, request.getType()).stream()
+                .filter(name -> name.compareTo(request.getPageToken()) > 0)
+                .sorted()
+                .limit(MAX_PAGE_SIZE)
+                .toList();
+        return ListConfigResourcesResponse.newBuilder()
+                .addAllNames(names)
+                .setNextPageToken(names.size() == MAX_PAGE_SIZE ? names.getLast() : "")
+                .build();
+    }
+
+    /** Like {@link #list}, without pages. */
+    public List<String> names(RequestContext context, ConfigResourceType type) throws FailureException {
+        accessControl.of(context).require(AclOperation.DESCRIBE_CONFIGS, Resource.CLUSTER);
+        MetadataImage image = metadata.image();
+        return switch (type) {
+            case CONFIG_RESOURCE_TYPE_TOPIC ->
+                image.topics().keySet().stream()
+                        .filter(name -> !TopicName.isInternal(name))
+                        .toList();
+            case CONFIG_RESOURCE_TYPE_GROUP -> image.configuredGroups();
+            case CONFIG_RESOURCE_TYPE_BROKER, CONFIG_RESOURCE_TYPE_BROKER_LOGGER ->
+                image.brokers().values().stream()
+                        .filter(broker -> !broker.controllerOnly())
+                        .map(broker -> Integer.toString(broker.id()))
+                        .toList();
+            case CONFIG_RESOURCE_TYPE_UNSPECIFIED, UNRECOGNIZED -> throw unsupportedType();
+        };
+    }
+
+    private void requireSelf(String name) throws FailureException {
+        if (!name.equals(Integer.toString(brokerId))) {
+            throw Failures.invalid("this is broker " + brokerId + ", not " + TopicName.quoted(name)
+                            + "; check the id, and send the request to that broker")
+                    .toException();
+        }
+    }
+
+    private static Resource resource(ConfigResourceType type, String name) {
+        return switch (type) {
+            case CONFIG_RESOURCE_TYPE_TOPIC -> Resource.topic(name);
+            case CONFIG_RESOURCE_TYPE_GROUP -> Resource.group(name);
+            default -> Resource.CLUSTER;
+        };
+    }
+
+    private static ConfigScope scope(ConfigResourceType type, String name) throws FailureException {
+        return switch (type) {
+            case CONFIG_RESOURCE_TYPE_TOPIC -> ConfigScope.topic(name);
+            case CONFIG_RESOURCE_TYPE_BROKER -> new ConfigScope(ConfigScope.Type.BROKER, name);
+            case CONFIG_RESOURCE_TYPE_GROUP -> {
+                if (name.isEmpty()) {
+                    throw Failures.invalid("the group name is empty; the defaults of groups are broker options")
+                            .toException();
+                }
+                GroupName.check(name);
+                yield ConfigScope.group(name);
+            }
+            default -> throw unsupportedType();
+        };
+    }
+
+    private static FailureException unsupportedType() {
+        return Failures.invalid("this request does not support the resource type; name a topic, a group or a broker")
+                .toException();
+    }
+
+    private static ConfigChange change(OptionChange change) throws FailureException {
+        if (change.getValue().length() > Short.MAX_VALUE) {
+            throw Failure.of(
+                            ErrorReason.INVALID_CONFIG,
+                            "the value of " + TopicName.quoted(change.getName()) + " is too long; use at most "
+                                    + Short.MAX_VALUE + " characters")
+                    .toException();
+        }
+        ConfigChange.Operation operation = switch (change.getOperation()) {
+            case OPERATION_UNSPECIFIED, OPERATION_SET -> ConfigChange.Operation.SET;
+            case OPERATION_DELETE -> ConfigChange.Operation.DELETE;
+            case OPERATION_APPEND -> ConfigChange.Operation.APPEND;
+            case OPERATION_SUBTRACT -> ConfigChange.Operation.SUBTRACT;
+            case UNRECOGNIZED ->
+                throw Failures.invalid(
+                                "unknown operation " + change.getOperationValue() + "; set, delete, append or subtract")
+                        .toException();
+        };
+        return new ConfigChange(change.getName(), operation, change.getValue());
+    }
+}

@@ -1,0 +1,52 @@
+package dev.balsa.broker.api.fetch;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.fetch.Isolation;
+import dev.balsa.broker.partition.fetch.ReadOutcome;
+import org.jspecify.annotations.Nullable;
+
+/** One read of one partition of a fetch. Only one thread uses it at a time. */
+final class PartitionRead {
+    final FetchApi.Partition request;
+    /** Tells {@link WatchedPartitions} whether the partition has changed since the read began. */
+    final long version;
+
+    @Nullable
+    PartitionReplica replica;
+
+    @Nullable
+    Failure failure;
+
+    ReadOutcome.@Nullable Found found;
+
+    PartitionRead(FetchApi.Partition request, long version) {
+        this.request = request;
+        this.version = version;
+    }
+
+    long sizeBytes() {
+        return found == null ? 0 : found.sizeBytes();
+    }
+
+    /** Whether the read has returned records, or passed aborted or compacted ones. */
+    boolean hasAdvanced() {
+        return found != null && found.nextOffset() > request.offset();
+    }
+
+    boolean endsLongPoll(Isolation isolation) {
+        return failure != null || (found != null && found.endsLongPoll(request.offset(), isolation));
+    }
+
+    /** Whether repeating the read would yield nothing until the partition changes. */
+    boolean isIdle(Isolation isolation) {
+        return found != null && found.batches().isEmpty() && !endsLongPoll(isolation);
+    }
+
+    void discardBatches() {
+        if (found != null && !found.batches().isEmpty()) {
+            found.memory().close();
+            found = found.withoutBatches(request.offset());
+        }
+    }
+}

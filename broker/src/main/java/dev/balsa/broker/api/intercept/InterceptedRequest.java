@@ -1,0 +1,32 @@
+package dev.balsa.broker.api.intercept;
+
+import java.util.List;
+
+/**
+ * A client request, in terms that both listeners share. Text is empty where it does not apply.
+ *
+ * @param id unique until the broker restarts
+ * @param isKafka whether it arrived on the Kafka listener
+ * @param topics for a metadata request, empty if it asks for all
+ * @param acks of a produce request: 0, 1, or -1 for all
+ */
+public record InterceptedRequest(
+        long id,
+        Operation operation,
+        boolean isKafka,
+        String clientId,
+        List<String> topics,
+        String group,
+        String transactionalId,
+        int acks) {
+    /** The kinds of request that are intercepted. */
+    public enum Operation {
+        PRODUCE,
+        FETCH,
+        COMMIT,
+        HEARTBEAT,
+        JOIN,
+        END_TRANSACTION,
+        METADATA
+    }
+}

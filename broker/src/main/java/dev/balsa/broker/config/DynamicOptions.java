@@ -1,0 +1,94 @@
+package dev.balsa.broker.config;
+
+import java.util.List;
+import java.util.SortedMap;
+import java.util.stream.Stream;
+
+/** The broker options that can be changed at run time, for one broker or for all (KIP-226). */
+public final class DynamicOptions {
+    public static final String LEADER_THROTTLE = "leader.replication.throttled.rate";
+    public static final String FOLLOWER_THROTTLE = "follower.replication.throttled.rate";
+
+    /** The defaults of topic options, which the configuration file may set too. */
+    static final List<OptionDefinition> TOPIC_DEFAULTS = Stream.of(TopicOption.values())
+            .filter(option -> !option.brokerKey().isEmpty())
+            .map(DynamicOptions::topicDefault)
+            .toList();
+
+    /** In order of precedence, which is below that of the option's own name. */
+    public static final List<Alias> ALIASES = List.of(
+            new Alias("log.retention.minutes", TopicOption.RETENTION_MS, 60_000, Integer.MIN_VALUE),
+            new Alias("log.retention.hours", TopicOption.RETENTION_MS, 3_600_000, Integer.MIN_VALUE),
+            new Alias("log.roll.hours", TopicOption.SEGMENT_MS, 3_600_000, 1),
+            new Alias("segment.bytes", TopicOption.SEGMENT_BYTES, 1, 1 << 20));
+
+    /** By name. */
+    public static final SortedMap<String, OptionDefinition> ALL = OptionDefinition.byName(Stream.of(
+                    TOPIC_DEFAULTS,
+                    List.of(
+                            throttle(LEADER_THROTTLE),
+                            throttle(FOLLOWER_THROTTLE),
+                            groupDefault(GroupOptions.SESSION_TIMEOUT_MS),
+                            groupDefault(GroupOptions.HEARTBEAT_INTERVAL_MS)),
+                    KafkaOption.ALL.values().stream()
+                            .filter(KafkaOption::isDynamic)
+                            .map(KafkaOption::definition)
+                            .toList())
+            .flatMap(List::stream));
+
+    /**
+     * Another name of a topic default, for the configuration file only.
+     *
+     * @param factor converts its unit to that of the topic option
+     */
+    public record Alias(String name, TopicOption option, long factor, int min) {
+        /** Returns the value of the topic option. */
+        public String convert(String text) {
+            return Long.toString(Math.max(-1, Long.parseLong(text) * factor));
+        }
+
+        OptionDefinition definition() {
+            ValueType type = asDefault(option, ValueType.intAtLeast(min));
+            return new OptionDefinition(
+                    name,
+                    factor == 1 ? type.inBytes() : type,
+                    Long.toString(Long.parseLong(option.defaultText()) / factor),
+                    "Stands in for " + option.brokerKey() + " if that is not set.");
+        }
+    }
+
+    private DynamicOptions() {}
+
+    private static OptionDefinition topicDefault(TopicOption option) {
+        OptionDefinition topic = option.definition();
+        return new OptionDefinition(
+                option.brokerKey(),
+                asDefault(option, topic.type()),
+                topic.defaultText(),
+                topic.hasEffect() ? "Default of the topic option " + topic.name() + "." : topic.doc());
+    }
+
+    /** Excludes the values that one topic may have, but not all. */
+    private static ValueType asDefault(TopicOption option, ValueType type) {
+        return switch (option) {
+            // A higher default would be a false promise to every topic with three replicas.
+            case MIN_INSYNC_REPLICAS -> ValueType.number(1, 2);
+            // As in Kafka. Zero is easily taken for no limit, and would empty every topic.
+            case RETENTION_MS -> type.exceptZero();
+            default -> type;
+        };
+    }
+
+    private static OptionDefinition groupDefault(OptionDefinition option) {
+        return new OptionDefinition(
+                GroupOptions.BROKER_PREFIX + option.name(), option.type(), option.defaultText(), option.doc());
+    }
+
+    private static OptionDefinition throttle(String name) {
+        return new OptionDefinition(
+                name,
+                ValueType.atLeast(0).inBytes(),
+                Long.toString(Long.MAX_VALUE),
+                "Bytes per second at which this broker, as leader, copies throttled partitions to their new replicas.");
+    }
+}

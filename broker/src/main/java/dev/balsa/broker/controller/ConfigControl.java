@@ -1,0 +1,214 @@
+package dev.balsa.broker.controller;
+
+import dev.balsa.broker.config.DynamicOptions;
+import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.config.OptionDefinition;
+import dev.balsa.broker.config.TopicOption;
+import dev.balsa.broker.config.ValueType;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.metadata.ConfigScope;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.config.Suggestion;
+import dev.balsa.common.error.ErrorReason;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Validates changes of topic, broker and group options, and turns them into metadata records. */
+final class ConfigControl {
+    /** Every node holds their options in its heap. */
+    static final int MAX_GROUPS = 5_000;
+
+    /** Longer names are not typos, and their edit distance is expensive to compute. */
+    private static final int MAX_SUGGESTED_LENGTH = 64;
+
+    private static final int CHARS_PER_PARTITION = 120;
+    private static final int MAX_BASELINE_BATCH_BYTES = 8 << 20;
+
+    private ConfigControl() {}
+
+    static CommandDecision decide(MetadataImage image, ControllerCommand.AlterConfigs request) throws FailureException {
+        ConfigScope scope = request.scope();
+        TopicImage topic =
+                scope.type() == ConfigScope.Type.TOPIC ? CommandEvaluator.requireUserTopic(image, scope.name()) : null;
+        Map<String, String> before = topic == null ? image.configs(scope) : topic.configs();
+        SortedMap<String, String> after =
+                apply(image, scope, request.replaces() ? Map.of() : before, request.changes());
+        boolean writes = !request.validateOnly() && !after.equals(before);
+        if (topic == null) {
+            if (before.isEmpty() && !after.isEmpty()) {
+                checkNewScope(image, scope);
+            }
+            return new CommandDecision(
+                    writes ? List.of(new MetadataRecord.ConfigsChanged(scope, after)) : List.of(),
+                    new CommandResult.ClusterChanged());
+        }
+        checkTopic(image, after);
+        checkLengths(after, topic.partitions().size());
+        String minInSync = TopicOption.MIN_INSYNC_REPLICAS.key();
+        if (!Objects.equals(before.get(minInSync), after.get(minInSync))) {
+            checkMinInSync(after, topic.replicationFactor());
+        }
+        return new CommandDecision(
+                writes ? List.of(new MetadataRecord.TopicConfigured(topic.id(), after)) : List.of(),
+                new CommandResult.TopicChanged(topic.withConfigs(after), List.of()));
+    }
+
+    /** Validates the options of a new topic, and returns them in canonical form. */
+    static SortedMap<String, String> ofNewTopic(MetadataImage image, String name, Map<String, String> configs)
+            throws FailureException {
+        SortedMap<String, String> checked =
+                apply(image, ConfigScope.topic(name), Map.of(), ConfigChange.of(configs, List.of()));
+        checkTopic(image, checked);
+        return checked;
+    }
+
+    /** Ties the heap for the lists of throttled replicas to the number of partitions, which has a budget. */
+    static void checkLengths(Map<String, String> configs, int partitions) throws FailureException {
+        int maxChars = CHARS_PER_PARTITION * (partitions + 2);
+        for (Map.Entry<String, String> option : configs.entrySet()) {
+            if (option.getValue().length() > maxChars) {
+                throw invalid(option.getKey() + " may have " + maxChars
+                        + " characters for this topic; list only its replicas, or use *");
+            }
+        }
+    }
+
+    /** As in Kafka, a value above the replication factor means all replicas. */
+    static void checkMinInSync(Map<String, String> configs, int replicas) throws FailureException {
+        int wanted = Integer.parseInt(configs.getOrDefault(TopicOption.MIN_INSYNC_REPLICAS.key(), "1"));
+        int majority = replicas / 2 + 1;
+        if (Math.min(wanted, replicas) > majority) {
+            throw invalid("min.insync.replicas=" + wanted
+                    + " cannot be guaranteed, because acks=all waits for a majority, which is " + majority + " of "
+                    + replicas + " replicas; lower the option, or use more replicas");
+        }
+    }
+
+    private static SortedMap<String, String> apply(
+            MetadataImage image, ConfigScope scope, Map<String, String> before, List<ConfigChange> changes)
+            throws FailureException {
+        SortedMap<String, String> after = new TreeMap<>(before);
+        Set<String> seen = new HashSet<>();
+        for (ConfigChange change : changes) {
+            OptionDefinition option = requireOption(scope.type(), change.name());
+            if (!seen.add(option.name())) {
+                throw invalid(option.name() + " cannot be changed twice in one request");
+            }
+            if (change.operation() == ConfigChange.Operation.DELETE) {
+                after.remove(option.name());
+                continue;
+            }
+            String text = change.operation() == ConfigChange.Operation.SET
+                    ? change.value()
+                    : changeList(image, option, before.get(option.name()), change);
+            after.put(
+                    option.name(),
+                    option.type()
+                            .canonical(text)
+                            .orElseThrow(() -> invalid(option.name() + ": " + TopicName.quoted(text.strip())
+                                    + " is invalid; allowed: " + option.type().range())));
+        }
+        return after;
+    }
+
+    private static String changeList(
+            MetadataImage image, OptionDefinition option, @Nullable String before, ConfigChange change)
+            throws FailureException {
+        if (option.type().kind() != ValueType.Kind.LIST) {
+            throw invalid(option.name() + " is not a list; set its whole value");
+        }
+        TopicOption policy = TopicOption.CLEANUP_POLICY;
+        // Starting from the built-in default would turn deletion on in a cluster whose default is compaction.
+        String byDefault = List.of(policy.key(), policy.brokerKey()).contains(option.name())
+                ? TopicDefaults.of(image).get(policy).text()
+                : Objects.requireNonNullElse(option.defaultText(), "");
+        Set<String> elements = new LinkedHashSet<>(ValueType.elements(Objects.requireNonNullElse(before, byDefault)));
+        ValueType.elements(change.value())
+                .forEach(change.operation() == ConfigChange.Operation.APPEND ? elements::add : elements::remove);
+        return String.join(",", elements);
+    }
+
+    private static void checkTopic(MetadataImage image, Map<String, String> configs) throws FailureException {
+        long minLagMs = number(configs, TopicOption.MIN_COMPACTION_LAG_MS);
+        long maxLagMs = number(configs, TopicOption.MAX_COMPACTION_LAG_MS);
+        if (minLagMs > maxLagMs) {
+            throw invalid("min.compaction.lag.ms (" + minLagMs + ") must not exceed max.compaction.lag.ms (" + maxLagMs
+                    + ")");
+        }
+        for (TopicOption option : TopicOption.values()) {
+            if (!isBaseline(option, configs)) {
+                FeatureControl.checkLevel(
+                        "this value of " + option.key(), FeatureLevel.KAFKA_ADMINISTRATION, image.featureLevel());
+            }
+        }
+    }
+
+    /** A broker of the baseline ignores the options that it does not know, and fails on values outside its ranges. */
+    private static boolean isBaseline(TopicOption option, Map<String, String> configs) {
+        return switch (option) {
+            case RETENTION_BYTES -> number(configs, option) >= -1;
+            case MAX_MESSAGE_BYTES -> number(configs, option) <= MAX_BASELINE_BATCH_BYTES;
+            case COMPRESSION_TYPE, MESSAGE_TIMESTAMP_BEFORE_MAX_MS, MAX_DECOMPRESSED_MESSAGE_BYTES ->
+                configs.getOrDefault(option.key(), option.defaultText()).equals(option.defaultText());
+            default -> true;
+        };
+    }
+
+    private static long number(Map<String, String> configs, TopicOption option) {
+        return Long.parseLong(configs.getOrDefault(option.key(), option.defaultText()));
+    }
+
+    private static void checkNewScope(MetadataImage image, ConfigScope scope) throws FailureException {
+        if (scope.type() == ConfigScope.Type.GROUP) {
+            if (image.configuredGroups().size() >= MAX_GROUPS) {
+                throw Limit.GROUP_OPTIONS
+                        .failure(ErrorReason.INVALID_REQUEST, MAX_GROUPS + " groups have options already")
+                        .toException();
+            }
+        } else if (!scope.equals(ConfigScope.CLUSTER)
+                && image.brokers().keySet().stream().map(ConfigScope::broker).noneMatch(scope::equals)) {
+            throw Failure.of(
+                            ErrorReason.INVALID_REQUEST,
+                            "there is no broker " + TopicName.quoted(scope.name()) + "; see `balsa cluster status`")
+                    .toException();
+        }
+    }
+
+    private static OptionDefinition requireOption(ConfigScope.Type type, String name) throws FailureException {
+        Map<String, OptionDefinition> options = switch (type) {
+            case TOPIC -> TopicOption.ALL;
+            case BROKER -> DynamicOptions.ALL;
+            case GROUP -> GroupOptions.ALL;
+        };
+        OptionDefinition option = options.get(name);
+        if (option != null) {
+            return option;
+        }
+        Optional<String> suggestion =
+                name.length() > MAX_SUGGESTED_LENGTH ? Optional.empty() : Suggestion.closest(name, options.keySet());
+        throw invalid("unknown " + type.name().toLowerCase(Locale.ROOT) + " option " + TopicName.quoted(name) + "; "
+                + suggestion
+                        .map(known -> "did you mean " + known + "?")
+                        .orElse("`balsa config describe --all` lists the options"));
+    }
+
+    private static FailureException invalid(String message) {
+        return Failure.of(ErrorReason.INVALID_CONFIG, message).toException();
+    }
+}

@@ -1,0 +1,127 @@
+package dev.balsa.broker.grpc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import dev.balsa.broker.api.memory.MemoryAccount;
+import dev.balsa.broker.grpc.limits.CallTracer;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
+import java.io.InputStream;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call to a {@link LocalServer}. It is confined to one thread, which runs the service's handler and then takes the
+ * responses. A stream is ready only while all its responses have been written, which bounds the queue.
+ */
+public final class LocalCall {
+    /** An output of the service. */
+    public sealed interface Event {}
+
+    /** A serialized response. Call {@link #written} once it has been sent. */
+    public record Reply(ByteString message) implements Event {}
+
+    /** The last event. */
+    public record End(Status status, Metadata trailers) implements Event {}
+
+    private final ServerMethodDefinition<InputStream, MessageLite> method;
+    private final CallTracer tracer;
+    private final Consumer<Status> onClose;
+    private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+    private final AtomicInteger unwritten = new AtomicInteger();
+    private Context context = Context.ROOT;
+    private ServerCall.Listener<InputStream> listener = new ServerCall.Listener<>() {};
+    private boolean hasEnded;
+    private volatile boolean isCancelled;
+
+    @SuppressWarnings("unchecked") // RequestDecoder binds methods with these types.
+    LocalCall(ServerMethodDefinition<?, ?> method, CallTracer tracer, Consumer<Status> onClose) {
+        this.method = (ServerMethodDefinition<InputStream, MessageLite>) method;
+        this.tracer = tracer;
+        this.onClose = onClose;
+        tracer.setStalled(true);
+    }
+
+    /** The call's account, which {@link #close} releases. */
+    public MemoryAccount memory() {
+        return tracer.memory();
+    }
+
+    /** Declares that the request has arrived, so that a wait for its decoding does not count as a stalled client. */
+    public void received() {
+        tracer.setStalled(false);
+    }
+
+    /** @param caller carries the principal, the origin and the deadline; to be cancelled after {@link #close} */
+    public void start(Context caller, ByteString request) {
+        context = tracer.filterContext(caller);
+        context.run(() -> {
+            listener = method.getServerCallHandler().startCall(new Responder(), new Metadata());
+            listener.onMessage(request.newInput());
+            listener.onHalfClose();
+        });
+    }
+
+    /** Returns null if there is no event within the timeout. */
+    public @Nullable Event poll(long timeoutNanos) throws InterruptedException {
+        Event event = events.poll(timeoutNanos, TimeUnit.NANOSECONDS);
+        hasEnded |= event instanceof End;
+        return event;
+    }
+
+    public void written() {
+        if (unwritten.decrementAndGet() == 0) {
+            context.run(listener::onReady);
+        }
+    }
+
+    /** Releases the call's memory, and cancels it unless it has ended. Call it once, with the outcome for metrics. */
+    public void close(Status outcome) {
+        isCancelled = !hasEnded;
+        onClose.accept(outcome);
+        context.run(hasEnded ? listener::onComplete : listener::onCancel);
+    }
+
+    private final class Responder extends ServerCall<InputStream, MessageLite> {
+        @Override
+        public void request(int messages) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        /** Serializes at once, since the message may refer to buffers that the service then reuses. */
+        @Override
+        public void sendMessage(MessageLite message) {
+            unwritten.incrementAndGet();
+            events.add(new Reply(message.toByteString()));
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            events.add(new End(status, trailers));
+        }
+
+        @Override
+        public boolean isReady() {
+            return unwritten.get() == 0;
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return isCancelled;
+        }
+
+        @Override
+        public MethodDescriptor<InputStream, MessageLite> getMethodDescriptor() {
+            return method.getMethodDescriptor();
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package dev.balsa.broker.grpc;
+
+import com.google.protobuf.Descriptors;
+import dev.balsa.broker.api.RequestObserver;
+import dev.balsa.broker.grpc.limits.CallLimiter;
+import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.raft.runtime.MonotonicClock;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Serves the bound services to another transport, with the checks, budgets and metrics of gRPC. Thread-safe. */
+public final class LocalServer {
+    private final Map<String, ServerMethodDefinition<?, ?>> definitions = new HashMap<>();
+    private final SortedMap<String, Descriptors.MethodDescriptor> methods = new TreeMap<>();
+    private final ClientConnections connections;
+    private final RequestObserver observer;
+    private final MonotonicClock clock;
+    private volatile boolean isShutDown;
+
+    /** @param services results of {@link dev.balsa.broker.grpc.limits.RequestDecoder#bind} */
+    public LocalServer(
+            List<ServerServiceDefinition> services,
+            ClientConnections connections,
+            RequestObserver observer,
+            MonotonicClock clock) {
+        this.connections = connections;
+        this.observer = observer;
+        this.clock = clock;
+        for (ServerServiceDefinition service : services) {
+            ServerInterceptors.intercept(service, new CallLimiter(Set.of()))
+                    .getMethods()
+                    .forEach(this::add);
+        }
+    }
+
+    private void add(ServerMethodDefinition<?, ?> definition) {
+        MethodDescriptor<?, ?> method = definition.getMethodDescriptor();
+        if (method.getType().clientSendsOneMessage()
+                && method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema) {
+            methods.put(method.getFullMethodName(), schema.getMethodDescriptor());
+            definitions.put(schema.getMethodDescriptor().getFullName(), definition);
+        }
+    }
+
+    /** The methods that take one request, by names such as {@code balsa.v1.FetchService/Fetch}. */
+    public SortedMap<String, Descriptors.MethodDescriptor> methods() {
+        return Collections.unmodifiableSortedMap(methods);
+    }
+
+    /**
+     * Opens a call, which has the memory shares of one connection. The caller must close it.
+     *
+     * @param method one of {@link #methods}
+     * @param evict closes the client's connection if it stalls while memory is scarce; must not block
+     */
+    public LocalCall open(Descriptors.MethodDescriptor method, String address, Runnable evict) {
+        long startNanos = clock.nanos();
+        ClientConnections.SingleCall connection = connections.openSingleCall(address, evict);
+        return new LocalCall(
+                Objects.requireNonNull(definitions.get(method.getFullName())), connection.tracer(), status -> {
+                    connection.close().run();
+                    observer.onRequest(
+                            method.getName(),
+                            status.getCode().name(),
+                            method.isServerStreaming() ? -1 : clock.nanos() - startNanos);
+                });
+    }
+
+    /** Whether the broker is stopping, so that open calls may never complete. */
+    public boolean isShutDown() {
+        return isShutDown;
+    }
+
+    public void shutDown() {
+        isShutDown = true;
+    }
+}

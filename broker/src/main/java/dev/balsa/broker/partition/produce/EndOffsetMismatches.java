@@ -1,0 +1,73 @@
+package dev.balsa.broker.partition.produce;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.common.Callbacks;
+import dev.balsa.broker.partition.producerstate.WrittenBatch;
+import dev.balsa.common.error.ErrorReason;
+import java.util.ArrayDeque;
+import java.util.function.Consumer;
+
+/**
+ * Responds to conditional writes that did not match the end of the leader's log. That end proves nothing by itself: the
+ * tail may be truncated, and a newer leader may have committed an earlier attempt of the same write. The response
+ * therefore waits for a linearizable read. Event loop only.
+ */
+final class EndOffsetMismatches {
+    private final CommittedEnd committedEnd;
+    private final ProducerDeduplicator deduplicator;
+    private final ArrayDeque<ProduceWrite> unconfirmed = new ArrayDeque<>();
+
+    EndOffsetMismatches(CommittedEnd committedEnd, ProducerDeduplicator deduplicator) {
+        this.committedEnd = committedEnd;
+        this.deduplicator = deduplicator;
+    }
+
+    /** Fails the pipeline at once, so that no later write overtakes this one. */
+    void add(ProduceWrite write) {
+        write.pipeline().fail();
+        unconfirmed.add(write);
+    }
+
+    /** Call after proposing the batches that precede the added writes, so that the reads wait for them. */
+    void confirm() {
+        while (!unconfirmed.isEmpty()) {
+            ProduceWrite write = unconfirmed.remove();
+            Consumer<Failure> respond =
+                    failure -> Callbacks.complete(write.done(), new ProduceOutcome.Rejected(failure));
+            committedEnd.read(write.deadlineNanos(), endOffset -> respond.accept(failure(write, endOffset)), respond);
+        }
+    }
+
+    private Failure failure(ProduceWrite write, long endOffset) {
+        long expectedOffset = write.expectedEndOffset().orElseThrow();
+        // Another attempt of this write may have been appended during the read.
+        if (endOffset == expectedOffset || !deduplicator.isNew(write)) {
+            return ProducePath.throttled("concurrent writes have left the condition of this attempt undecided");
+        }
+        return Failure.of(
+                        ErrorReason.END_OFFSET_MISMATCH,
+                        "the partition ends at offset " + endOffset + ", not " + expectedOffset
+                                + "; nothing was written, read up to that offset and decide again")
+                .with("end_offset", Long.toString(endOffset));
+    }
+
+    /**
+     * Rejects a conditional write that has the sequence of a batch at another offset. It is no retry of that batch: a
+     * rejected write leaves its sequence to the next one.
+     *
+     * @return whether the write was rejected
+     */
+    static boolean rejectIfNoRetry(ProduceWrite write, WrittenBatch original) {
+        if (write.expectedEndOffset().orElse(original.baseOffset()) == original.baseOffset()) {
+            return false;
+        }
+        PendingProduces.reject(
+                write,
+                Failure.of(
+                        ErrorReason.OUT_OF_ORDER_SEQUENCE,
+                        "producer " + write.batch().producerId() + " has used sequence "
+                                + original.baseSequence() + " for a batch at offset " + original.baseOffset()
+                                + "; repeat expected_end_offset in a retry, or bump the epoch for a new write"));
+        return true;
+    }
+}

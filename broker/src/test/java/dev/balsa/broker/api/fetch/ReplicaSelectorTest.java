@@ -1,0 +1,53 @@
+package dev.balsa.broker.api.fetch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.partition.fetch.ReadPreference;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class ReplicaSelectorTest {
+    private static ReplicaSelector selector(int featureLevel, boolean isRackAware) {
+        MetadataImage image = new ImageBuilder(MetadataImage.EMPTY)
+                .apply(new MetadataRecord.FeatureLevelRaised(featureLevel))
+                .apply(new MetadataRecord.BrokerRegistered(
+                        new BrokerRegistration(1, new UUID(1, 1), "h:1", "p:1", "a", false)))
+                .image();
+        return new ReplicaSelector(() -> image, isRackAware);
+    }
+
+    @Test
+    void nearbyBrokerHasTheRackAndTheListenerOfTheClient() {
+        ReplicaSelector selector = selector(FeatureLevel.FOLLOWER_FETCH, true);
+        assertTrue(
+                selector.forRack("a", BrokerRegistration::endpoint).isNearby().test(1));
+        assertFalse(
+                selector.forRack("a", BrokerRegistration::endpoint).isNearby().test(2));
+        assertFalse(
+                selector.forRack("b", BrokerRegistration::endpoint).isNearby().test(1));
+        assertFalse(selector.forRack("a", BrokerRegistration::kafkaEndpoint)
+                .isNearby()
+                .test(1));
+    }
+
+    @Test
+    void followersServeNothingBelowTheirFeatureLevel() {
+        assertEquals(
+                ReadPreference.LEADER,
+                selector(FeatureLevel.BASELINE, true).forRack("a", BrokerRegistration::endpoint));
+    }
+
+    @Test
+    void referralsCanBeTurnedOff() {
+        assertEquals(
+                ReadPreference.ANY_REPLICA,
+                selector(FeatureLevel.FOLLOWER_FETCH, false).forRack("a", BrokerRegistration::endpoint));
+    }
+}

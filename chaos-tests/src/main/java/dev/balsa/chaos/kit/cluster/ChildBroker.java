@@ -1,0 +1,105 @@
+package dev.balsa.chaos.kit.cluster;
+
+import dev.balsa.broker.api.intercept.RequestAction;
+import dev.balsa.broker.api.intercept.RequestInterceptor;
+import dev.balsa.cli.local.JvmCommandLine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** A broker in a child process, which consults this JVM's interceptor over its standard input and output. */
+final class ChildBroker implements BrokerRun {
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+
+    private final Process process;
+    private final CompletableFuture<String> ended;
+
+    /** @param temporary the child's directory for temporary files */
+    ChildBroker(Path config, Path log, Path temporary, RequestInterceptor interceptor) throws IOException {
+        List<String> command = new ArrayList<>(jvm());
+        command.addAll(List.of(
+                "-Djava.io.tmpdir=" + temporary,
+                "-cp",
+                System.getProperty("java.class.path"),
+                ChildBrokerMain.class.getName(),
+                config.toString()));
+        process = new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                .start();
+        ended = process.onExit().thenApply(exited -> "its process exited with code " + exited.exitValue());
+        Pipe pipe = new Pipe(process.getInputStream(), process.getOutputStream());
+        Thread.ofPlatform()
+                .name("balsa-pipe-reader")
+                .daemon()
+                .start(() -> pipe.receive(message -> serve(pipe, interceptor, message)));
+    }
+
+    /** Uses the options of {@code bin/balsa}, if this JVM runs from an installation. */
+    private static List<String> jvm() {
+        String home = System.getProperty("balsa.home");
+        List<String> command = new ArrayList<>(JvmCommandLine.java(
+                "-XX:+IgnoreUnrecognizedVMOptions",
+                "-XX:TieredStopAtLevel=1",
+                "-Xlog:disable",
+                "-Xlog:all=error:stderr"));
+        if (home != null) {
+            command.add("@" + Path.of(home, "conf", "test.options"));
+            command.add("-Djava.library.path=" + Path.of(home, "cache"));
+            Path cache = Path.of(home, "cache", "server.aot");
+            if (Files.exists(cache)) {
+                command.add("-XX:AOTCache=" + cache);
+            }
+        }
+        command.addAll(List.of("-Xmx1g", "-XX:MaxDirectMemorySize=512m"));
+        return command;
+    }
+
+    private static void serve(Pipe pipe, RequestInterceptor interceptor, Pipe.Message message) {
+        Consumer<RequestAction> reply = action -> pipe.send(message.reply(action));
+        switch (message.kind()) {
+            case REQUEST -> {
+                var _ = interceptor
+                        .onRequest(message.request(), message.batches())
+                        .thenAccept(reply);
+            }
+            case RESPONSE -> {
+                var _ = interceptor
+                        .onResponse(message.request(), message.effects())
+                        .thenAccept(reply);
+            }
+            case UNDELIVERED -> interceptor.onUndelivered(message.request());
+            case ACTION -> throw new IllegalStateException("only the parent sends actions");
+        }
+    }
+
+    @Override
+    public CompletableFuture<String> ended() {
+        return ended;
+    }
+
+    /** Signals through the handle, since {@link Process#destroy} also closes the pipe, which halts the child. */
+    @Override
+    public void stop() {
+        process.toHandle().destroy();
+        if (!Polling.holdsWithin(STOP_TIMEOUT, ended::isDone)) {
+            kill();
+        }
+    }
+
+    @Override
+    public void kill() {
+        process.toHandle().destroyForcibly();
+        ended.join();
+    }
+
+    @Override
+    public Optional<ProcessHandle> process() {
+        return Optional.of(process.toHandle());
+    }
+}

@@ -1,0 +1,154 @@
+package dev.balsa.cli.server;
+
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.BrokerOptions;
+import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.config.KafkaOption;
+import dev.balsa.broker.config.OptionDefinition;
+import dev.balsa.broker.config.ValueType;
+import dev.balsa.cli.server.ImportedOption.Outcome;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Translates the options of a Kafka broker. */
+final class KafkaConfigImport {
+    private static final String VOTERS = BrokerKeys.QUORUM_VOTERS.name();
+    private static final String BOOTSTRAP_SERVERS = "controller.quorum.bootstrap.servers";
+
+    private static final String OFFSETS_FACTOR = "offsets.topic.replication.factor";
+    private static final String TRANSACTIONS_FACTOR = "transaction.state.log.replication.factor";
+    private static final Set<String> UNLIMITED =
+            Set.of(Integer.toString(Integer.MAX_VALUE), Double.toString(Double.MAX_VALUE));
+
+    private final Map<String, String> kafka;
+
+    KafkaConfigImport(Map<String, String> kafka) {
+        this.kafka = kafka;
+    }
+
+    /** Returns one result per option in their order, and then the additions. */
+    List<ImportedOption> translate() {
+        List<ImportedOption> results = new ArrayList<>();
+        kafka.forEach((name, value) -> results.add(translate(name, value)));
+        if (!kafka.containsKey("listeners")) {
+            results.add(listeners());
+        }
+        String autoCreate = BrokerKeys.AUTO_CREATE_TOPICS_ENABLE.name();
+        if (!kafka.containsKey(autoCreate)) {
+            results.add(new ImportedOption(Outcome.ADDED, autoCreate, "Kafka's default.", Map.of(autoCreate, "true")));
+        }
+        if (voters().isEmpty()) {
+            results.add(ImportedOption.unresolved(
+                    VOTERS,
+                    "ID@HOST:PORT",
+                    "List the controllers, usually three of the brokers, with the addresses of their peer.listener."));
+        }
+        return results;
+    }
+
+    private ImportedOption translate(String name, String value) {
+        return switch (name) {
+            case "listeners" -> listeners();
+            case "advertised.listeners",
+                    "listener.security.protocol.map",
+                    "controller.listener.names",
+                    "inter.broker.listener.name" -> ImportedOption.translated(name, "See listeners.", Map.of());
+            case "broker.id" -> renamed(name, "node.id", value);
+            case "cluster.id" -> ImportedOption.dropped(name, "With it, Balsa would wait to join that cluster.");
+            case OFFSETS_FACTOR, TRANSACTIONS_FACTOR -> internalFactor(name);
+            case "broker.heartbeat.interval.ms", "broker.session.timeout.ms" ->
+                ImportedOption.dropped(name, "In Balsa, election.timeout.ms decides how soon a broker is replaced.");
+            case "max.connections", "group.max.size", "log.cleaner.io.max.bytes.per.second" ->
+                UNLIMITED.contains(value)
+                        ? ImportedOption.dropped(name, "Balsa has no unlimited value, so its default applies.")
+                        : unchanged(name, value);
+            case "log.dir", "log.dirs" ->
+                name.equals("log.dir") && kafka.containsKey("log.dirs")
+                        ? ImportedOption.dropped(name, "log.dirs applies.")
+                        : new ImportedOption(
+                                Outcome.KEPT,
+                                name,
+                                "Use empty directories: Balsa cannot read Kafka's files.",
+                                Map.of("log.dirs", value));
+            case BOOTSTRAP_SERVERS ->
+                voters().isEmpty()
+                        ? ImportedOption.dropped(name, "It has no node ids.")
+                        : renamed(name, VOTERS, voters());
+            case "authorizer.class.name" ->
+                ImportedOption.translated(
+                        name,
+                        "Create the ACLs again with `balsa acl`.",
+                        Map.of(BrokerKeys.AUTHORIZATION_ENABLE.name(), Boolean.toString(!value.isEmpty())));
+            default -> unchanged(name, value);
+        };
+    }
+
+    /** Kafka's default is 3, as is Balsa's unless there are fewer brokers. Valid factors have one digit. */
+    private ImportedOption internalFactor(String name) {
+        String larger = Collections.max(
+                List.of(kafka.getOrDefault(OFFSETS_FACTOR, "3"), kafka.getOrDefault(TRANSACTIONS_FACTOR, "3")));
+        String note = "Both internal topics get the larger of their replication factors.";
+        boolean writes = larger.equals(kafka.get(name))
+                && (name.equals(OFFSETS_FACTOR) || !larger.equals(kafka.get(OFFSETS_FACTOR)));
+        return writes
+                ? ImportedOption.translated(name, note, Map.of(OFFSETS_FACTOR, larger))
+                : ImportedOption.dropped(name, note);
+    }
+
+    private ImportedOption renamed(String name, String own, String value) {
+        return kafka.containsKey(own)
+                ? ImportedOption.dropped(name, own + " applies.")
+                : ImportedOption.translated(name, "", Map.of(own, value));
+    }
+
+    private static ImportedOption unchanged(String name, String value) {
+        OptionDefinition option =
+                KafkaOption.of(name).map(KafkaOption::definition).orElse(BrokerOptions.ALL.get(name));
+        if (option == null) {
+            return ImportedOption.dropped(name, "Neither Balsa nor Kafka 4.4 has this option.");
+        }
+        try {
+            new ConfigReader().overrides(Map.of(name, value)).read();
+        } catch (ConfigException e) {
+            return ImportedOption.unresolved(
+                    name,
+                    option.type().kind() == ValueType.Kind.PASSWORD ? "(not copied)" : value,
+                    e.problems().getFirst().replace(name + ": ", ""));
+        }
+        if (!option.hasEffect()) {
+            return ImportedOption.dropped(name, option.doc());
+        }
+        return KafkaOption.of(name).isPresent()
+                ? ImportedOption.dropped(name, "It has its default value.")
+                : new ImportedOption(Outcome.KEPT, name, "", Map.of(name, value));
+    }
+
+    private ImportedOption listeners() {
+        String prefix = nodeId() + "@";
+        Optional<String> ownAddress = ValueType.elements(voters()).stream()
+                .filter(voter -> voter.startsWith(prefix))
+                .map(voter -> voter.substring(prefix.length()))
+                .findFirst();
+        return new KafkaListenerImport(kafka).translate(ownAddress);
+    }
+
+    private String nodeId() {
+        return kafka.getOrDefault("node.id", kafka.getOrDefault("broker.id", ""));
+    }
+
+    /** A dynamic quorum (KIP-853) names no ids, so only an own port on the local host is known to be this node. */
+    private String voters() {
+        String servers = kafka.getOrDefault(BOOTSTRAP_SERVERS, "");
+        String port = servers.substring(servers.lastIndexOf(':') + 1);
+        List<String> listeners = ValueType.elements(kafka.getOrDefault("listeners", ""));
+        boolean isSelf = kafka.getOrDefault("process.roles", "").contains("controller")
+                && servers.matches("(localhost|127[.0-9]+):[0-9]+")
+                && listeners.stream().anyMatch(listener -> listener.endsWith(":" + port));
+        return kafka.getOrDefault(VOTERS, isSelf ? nodeId() + "@" + servers : "");
+    }
+}

@@ -1,0 +1,7 @@
+"""The clients of the package balsa for asyncio. Records, errors and options are those of that package."""
+
+from ._admin import Admin
+from ._consumer import Consumer
+from ._producer import Producer
+
+__all__ = ["Admin", "Consumer", "Producer"]

@@ -1,0 +1,185 @@
+package dev.balsa.system.kit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.balsa.chaos.command.TestKitMain;
+import dev.balsa.chaos.kit.control.TestKit;
+import dev.balsa.cli.local.JvmCommandLine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs {@code balsa test-cluster} and {@code balsa test} as processes. */
+@Tag("long")
+@Timeout(240)
+class CommandsTest {
+    @TempDir
+    Path directory;
+
+    /** Sends one record with the options in its arguments, and ignores a failure. */
+    static final class Shop {
+        public static void main(String[] options) throws InterruptedException {
+            var addresses = new TestKit.Addresses(System.getenv("KAFKA_BOOTSTRAP_SERVERS"), "", "");
+            try (Control control = new Control(addresses);
+                    var writer = Listener.KAFKA.writer(control, options)) {
+                writer.send("orders", "o-1");
+            } catch (ExecutionException ignoredOnPurpose) {
+                System.out.println("the send has failed");
+            }
+        }
+    }
+
+    /** Writes to a topic with one replica, and creates the file of sent records only if that succeeds. */
+    static final class CarefulShop {
+        public static void main(String[] unused) throws InterruptedException, IOException {
+            var addresses = new TestKit.Addresses(System.getenv("KAFKA_BOOTSTRAP_SERVERS"), "", "");
+            try (Control control = new Control(addresses);
+                    Admin admin = Admin.create(Map.of("bootstrap.servers", addresses.kafka()));
+                    var writer = Listener.KAFKA.writer(control)) {
+                admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1)))
+                        .all()
+                        .get();
+                writer.send("orders", "o-1");
+                Files.writeString(Path.of(System.getenv("BALSA_SENT")), "o-1\n");
+            } catch (ExecutionException reported) {
+                System.out.println("the send has failed");
+            }
+        }
+    }
+
+    private List<String> java(Class<?> main, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(JvmCommandLine.java(
+                "-XX:TieredStopAtLevel=1",
+                "-XX:-UsePerfData",
+                "-Djava.io.tmpdir=" + Files.createDirectories(directory.resolve("tmp")),
+                "-cp",
+                System.getProperty("java.class.path"),
+                main.getName()));
+        command.addAll(List.of(arguments));
+        return command;
+    }
+
+    private Process start(List<String> command) throws IOException {
+        return new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+    }
+
+    private List<Path> leftovers() throws IOException {
+        try (Stream<Path> files = Files.list(directory.resolve("tmp"))) {
+            return files.toList();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void nothingIsLeftAfterTheEndOfInputOrAKill(boolean isKilled) throws Exception {
+        Process cluster = start(java(TestKitMain.class, "test-cluster", "--processes=" + isKilled));
+        try (Control kit =
+                new Control(new Gson().fromJson(cluster.inputReader().readLine(), TestKit.Addresses.class))) {
+            kit.fault("'do': 'pause', 'broker': 1");
+            List<ProcessHandle> children = cluster.descendants().toList();
+            assertEquals(1, leftovers().size());
+            if (isKilled) {
+                cluster.toHandle().destroyForcibly();
+            } else {
+                cluster.getOutputStream().close();
+            }
+            assertEquals(isKilled ? 137 : 0, cluster.waitFor());
+            Awaitility.await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+                assertEquals(List.of(), leftovers());
+                // An orphan that nothing has reaped yet has no command.
+                assertEquals(
+                        List.of(),
+                        children.stream()
+                                .filter(child -> child.info().command().isPresent())
+                                .toList());
+            });
+        } finally {
+            cluster.destroyForcibly();
+        }
+    }
+
+    @Test
+    void clusterEndsIfItsParentHasExitedDuringItsStart() throws Exception {
+        List<String> command = java(TestKitMain.class, "test-cluster", "--brokers=1");
+        command.add(command.indexOf("-cp"), "-Dbalsa.parent.pid=" + Integer.MAX_VALUE);
+        Process cluster = start(command);
+        try {
+            assertEquals(0, cluster.waitFor());
+            assertEquals(List.of(), leftovers());
+        } finally {
+            cluster.destroyForcibly();
+        }
+    }
+
+    @Test
+    void correctProgramWithOneReplicaIsNotBlamed() throws Exception {
+        List<String> command = java(
+                TestKitMain.class,
+                "test",
+                "-o=json",
+                "--report=" + directory.resolve("report"),
+                "--faults=lose-unreplicated,move-leader,kill-leader,produce-rejected",
+                "--");
+        command.addAll(java(CarefulShop.class));
+        Process test = start(command);
+        try {
+            JsonObject report = JsonParser.parseReader(test.inputReader()).getAsJsonObject();
+            assertEquals(
+                    List.of("survived", "skipped", "skipped", "skipped", "survived"),
+                    Control.fieldOfEach(report, "runs", "result"),
+                    report::toString);
+        } finally {
+            test.destroyForcibly();
+        }
+    }
+
+    @Test
+    void tableNamesTheFaultsThatAProgramDoesNotSurvive() throws Exception {
+        List<String> command = java(
+                TestKitMain.class,
+                "test",
+                "--seed=7",
+                "-o=json",
+                "--report=" + directory.resolve("report"),
+                "--faults=lose-produce-request,lose-produce-response,produce-rejected,rebalance",
+                "--");
+        command.addAll(java(Shop.class, "enable.idempotence=false"));
+        Process test = start(command);
+        try {
+            JsonObject report = JsonParser.parseReader(test.inputReader()).getAsJsonObject();
+            assertEquals(1, test.waitFor());
+            assertEquals(
+                    List.of("survived", "survived", "failed", "failed", "skipped"),
+                    Control.fieldOfEach(report, "runs", "result"),
+                    report::toString);
+            assertEquals(
+                    List.of("duplicated", "send_error_ignored"),
+                    Control.fieldOfEach(report, "runs", "detail").subList(2, 4));
+            Control.assertContains(
+                    Files.readString(directory.resolve("report/produce-rejected.log")), "the send has failed");
+            assertEquals(List.of(), leftovers());
+        } finally {
+            test.destroyForcibly();
+        }
+    }
+}

@@ -1,0 +1,12 @@
+package dev.balsa.system.kit;
+
+import org.junit.jupiter.api.Tag;
+
+/** The same faults as signals to real processes. */
+@Tag("long")
+class ProcessFaultsTest extends BrokerFaultsTest {
+    @Override
+    boolean hasProcesses() {
+        return true;
+    }
+}

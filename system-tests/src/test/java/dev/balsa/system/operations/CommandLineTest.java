@@ -1,0 +1,327 @@
+package dev.balsa.system.operations;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import com.google.gson.Strictness;
+import dev.balsa.chaos.cluster.CommandResult;
+import dev.balsa.chaos.cluster.ProcessCluster;
+import dev.balsa.chaos.command.ChaosMain;
+import dev.balsa.cli.ExitCode;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import picocli.CommandLine;
+
+/** Runs the whole command tree with {@code -o json}, from the creation of a local cluster to its purge. */
+@Tag("long")
+@Timeout(600)
+class CommandLineTest {
+    /** These run for a long time, so only their option is checked. */
+    private static final Set<String> LONG_RUNNING =
+            Set.of("server start", "server speed-up", "server rehearse", "chaos run", "verify", "test-cluster");
+
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Gson STRICT =
+            new GsonBuilder().setStrictness(Strictness.STRICT).create();
+    private static final String RECORDS = """
+    {"topic":"a","partition":1,"offset":0,"timestamp":7,"key_base64":"/wA=","value_base64":"wyg=","headers":[]}
+    {"topic":"a","partition":1,"offset":1,"timestamp":0,"key":"","value":null,"headers":[{"key":"b","value_base64":"gA=="}]}
+    {"topic":"a","partition":1,"offset":2,"timestamp":9,"key":null,"value":"é\\n","headers":[{"key":"h","value":null},{"key":"h","value":"2"}]}
+    """;
+
+    private final Path home = Path.of("target/clusters/command-line");
+    private final CommandLine tree = ChaosMain.commandLine();
+    private final Set<String> untested = new TreeSet<>();
+    private ProcessCluster cluster;
+    private String bootstrap;
+
+    @Test
+    void everyCommandPrintsOnlyJson() throws Exception {
+        collect(tree);
+        try (ProcessCluster created = ProcessCluster.in(home.toAbsolutePath(), 3, List.of())) {
+            cluster = created;
+            process("profile save remote -b 127.0.0.1:1");
+            process("profile use remote");
+            bootstrap = field(
+                    process(
+                            "up --any-port --config journal.file.bytes=4MiB --config fault.injection.enable=true --config "
+                                    + ProcessCluster.NO_LEADER_BALANCING),
+                    "bootstrap");
+            profiles();
+            records();
+            positions();
+            groupsAndTransactions();
+            administration();
+            oneBroker();
+            membership();
+            offline();
+            purge();
+            cluster.delete();
+        }
+        assertEquals(LONG_RUNNING, untested, "run each new command in this test");
+    }
+
+    private void collect(CommandLine command) {
+        command.getSubcommands().values().forEach(this::collect);
+        if (command.getSubcommands().isEmpty() && !command.getCommandSpec().helpCommand()) {
+            String name = command.getCommandSpec().qualifiedName().substring("balsa ".length());
+            assertNotNull(command.getCommandSpec().findOption("-o"), name);
+            untested.add(name);
+        }
+    }
+
+    private void profiles() throws IOException {
+        contains(process("profile list"), "\"name\":\"local\",\"current\":true");
+        Files.writeString(home.resolve("profiles/remote.properties"), "sasl.password=s3cret");
+        assertEquals("(hidden)", field(process("profile describe remote"), "sasl.password"));
+        process("profile delete remote");
+    }
+
+    private void records() throws IOException {
+        json("topic create a -p 2 --config retention.ms=2d");
+        json("topic create b -p 2");
+        contains(text("topic alter a --config segment.bytes=0.5GiB"), "retention.ms=172800000  # 2d");
+        assertEquals("3", field(json("produce a --format json --keep-partition -f " + file(RECORDS)), "records"));
+        assertEquals(RECORDS, json("consume a --from earliest --until-end"));
+        assertEquals(RECORDS, text("consume a --from earliest -n 3 --format json"));
+        assertEquals("h,h=2|2", text("consume a --from -1 --until-end --format %h|%h{h}"));
+        String large = ".".repeat(5_000) + "now";
+        json("produce b --partition 0 -H x=1=2 -H x -f " + file(large));
+        assertEquals(RECORDS, json("search a"));
+        assertEquals("0\t0\t\t" + large + "\n", text("search b NOW -i --from -1h"));
+        assertEquals("x=1=2,x", text("consume b --from earliest -n 1 --format %h"));
+    }
+
+    private void positions() {
+        assertEquals(List.of("a1", "a2", "b0"), offsets("a b a --from -2 --until-end"));
+        assertEquals(List.of("a2"), offsets("a b --from 2 --until-end"));
+        assertEquals(List.of("b0"), offsets("a b --from -1h --until-end"));
+        assertEquals(List.of("a0", "a1", "a2", "b0"), offsets("a b --group g --from earliest -n 4"));
+        assertEquals(
+                ExitCode.USAGE, run("consume a --partition 0 --from 2 -n 1").exitCode());
+        json("topic delete-records b --before latest --yes");
+        assertEquals(List.of(), offsets("b --from 0 --until-end"));
+    }
+
+    private List<String> offsets(String arguments) {
+        return text("consume " + arguments + " --format %t%o\\n")
+                .lines()
+                .sorted()
+                .toList();
+    }
+
+    private void groupsAndTransactions() throws IOException {
+        all(
+                "group list",
+                "group describe g",
+                "group lag g",
+                "group reset-offsets g --to -1h --yes",
+                "group delete g --yes");
+        json("produce b --transactional-id x -f " + file("v"));
+        all("transaction list", "transaction describe x", "transaction abort x --yes");
+    }
+
+    private void administration() throws IOException {
+        all("topic list", "topic describe a", "topic offsets a", "topic alter a --config retention.ms=1d");
+        all("perf produce b -n 5 --warm-up 0s --record-size 1KiB", "perf consume b", "perf e2e b -n 5 --warm-up 0");
+        all("topic add-partitions b --partitions 3", "topic delete b --yes");
+        all("config alter --set log.retention.ms=30d", "config describe");
+        all("user set u --new-password-file " + file("a long password"), "user list", "user whoami", "user delete u");
+        all(
+                "acl add --principal User:u --producer --topic a",
+                "acl list",
+                "acl remove --principal User:u --producer --topic a");
+        all("quota set User:u --fetch-rate 5MB", "quota list", "quota delete User:u");
+        all("chaos fault inject 1 delay-syncs --ms 1 --for 1m", "chaos fault list", "chaos fault heal");
+        all(
+                "cluster status",
+                "cluster disks",
+                "cluster limits",
+                "cluster elections",
+                "cluster features",
+                "cluster recover");
+    }
+
+    private void oneBroker() throws Exception {
+        awaitHealth();
+        String third = bootstrap.split(",", -1)[2];
+        assertEquals("killed", field(json("local kill 3 --dir " + home.resolve("cluster")), "state"));
+        assertEquals(RECORDS, json("consume a --from earliest --until-end"));
+        assertEquals("false", field(run("cluster health -o json").output(), "healthy"));
+
+        StringWriter errors = new StringWriter();
+        CommandLine waiting =
+                ChaosMain.commandLine().setErr(new PrintWriter(errors)).setOut(new PrintWriter(new StringWriter()));
+        try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
+            Future<Integer> exitCode =
+                    executor.submit(() -> waiting.execute("topic", "list", "-b", third, "--connect-timeout", "3m"));
+            await().atMost(PATIENCE).untilAsserted(() -> contains(errors.toString(), third + " (connection refused)"));
+            assertEquals("ready", field(process("local start 3"), "state"));
+            assertEquals(ExitCode.OK, exitCode.get(), errors::toString);
+        }
+    }
+
+    private void membership() {
+        awaitHealth();
+        all("cluster rebalance --dry-run", "broker safe-to-stop 3 --wait 2m");
+        // The cluster may reject these, for example while an earlier change is in progress.
+        for (String line : List.of(
+                "partition transfer-leader a 0",
+                "broker drain 3 --force --no-wait",
+                "broker undrain 3",
+                "partition reassign a 0 --replicas 1,2 --no-wait",
+                "partition cancel-reassignment a 0",
+                "broker decommission 3 --dry-run",
+                "controller add 3",
+                "controller remove 3 --no-wait")) {
+            CommandResult result = run(line + " -o json");
+            System.out.println(result);
+            if (result.exitCode() == ExitCode.OK) {
+                checked(line, result);
+            } else {
+                assertEquals("", result.output());
+                contains(result.errors(), "error: ");
+                markTested(line);
+            }
+        }
+    }
+
+    private void awaitHealth() {
+        await().atMost(PATIENCE)
+                .pollInSameThread()
+                .until(() -> run("cluster health -o json").output().contains("\"healthy\":true"));
+        markTested("cluster health");
+    }
+
+    private void offline() throws IOException {
+        json("local stop 2 --dir " + home.resolve("cluster"));
+        assertTrue(cluster.broker(2).running().isEmpty());
+        Path data = home.resolve("cluster/broker-2/data");
+        all("log dump --entries " + data, "log index --rows " + data, "log verify " + data);
+        assertEquals(RECORDS, json("log dump --records -p a-1 " + data));
+        all("server check-config", "certificate issue u --dir " + home.resolve("ca"), "test --list", "chaos list");
+        json(
+                "server import-config "
+                        + file(
+                                "node.id=1\nprocess.roles=broker,controller\nlog.dirs=/data\nlisteners=PLAINTEXT://localhost:9092,C://localhost:9093\ncontroller.listener.names=C\ncontroller.quorum.voters=1@localhost:9093"));
+        Path history = home.resolve("history.jsonl");
+        all("chaos sample --operations 5000 " + history, "chaos report " + history, "simulate --seeds 1");
+    }
+
+    private void purge() throws IOException {
+        assertEquals(ExitCode.USAGE, cluster.balsa("down", "--purge").exitCode());
+        ProcessHandle unlisted = cluster.process(1);
+        Path pid = cluster.brokerDirectory(1).resolve("pid");
+        Path hidden = Files.move(pid, pid.resolveSibling("hidden"));
+        cluster.broker(3).kill();
+        try {
+            assertEquals(
+                    ExitCode.CONFLICT,
+                    run("down --purge --yes --dir " + home.resolve("cluster")).exitCode());
+        } finally {
+            unlisted.destroyForcibly();
+        }
+        Files.move(hidden, pid);
+        Path foreign = Files.createFile(cluster.directory().resolve("notes"));
+        process("down --purge --yes");
+        try (Stream<Path> left = Files.list(cluster.directory())) {
+            assertEquals(List.of(foreign), left.toList());
+        }
+        assertFalse(Files.readString(home.resolve("profile.properties")).contains("bootstrap"));
+    }
+
+    private Path file(String content) throws IOException {
+        return Files.writeString(home.resolve("input"), content);
+    }
+
+    private void all(String... lines) {
+        Stream.of(lines).forEach(this::json);
+    }
+
+    private String json(String line) {
+        return checked(line, run(line + " -o json"));
+    }
+
+    /** For commands that use the state directory, which comes from the environment. */
+    private String process(String line) throws IOException {
+        return checked(line, cluster.balsa((line + " -o json").split(" ", -1)));
+    }
+
+    private String checked(String line, CommandResult result) {
+        assertEquals(ExitCode.OK, result.exitCode(), result::toString);
+        assertFalse(result.output().isEmpty(), line);
+        result.output()
+                .lines()
+                .forEach(document -> assertDoesNotThrow(() -> STRICT.fromJson(document, JsonElement.class), line));
+        markTested(line);
+        return result.output();
+    }
+
+    private void markTested(String line) {
+        untested.removeIf(name -> (line + " ").startsWith(name + " "));
+    }
+
+    private String text(String line) {
+        CommandResult result = run(line);
+        assertEquals(ExitCode.OK, result.exitCode(), result::toString);
+        return result.output();
+    }
+
+    private CommandResult run(String line) {
+        List<String> arguments = new ArrayList<>(List.of(line.split(" ", -1)));
+        CommandLine command = tree;
+        for (String word : arguments) {
+            command = command.getSubcommands().getOrDefault(word, command);
+        }
+        if (command.getCommandSpec().findOption("--bootstrap") != null) {
+            arguments.addAll(List.of("--bootstrap", bootstrap));
+        }
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        StringWriter errors = new StringWriter();
+        PrintStream before = System.out;
+        System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
+        try {
+            int exitCode = ChaosMain.commandLine()
+                    .setOut(new PrintWriter(output, true, StandardCharsets.UTF_8))
+                    .setErr(new PrintWriter(errors))
+                    .execute(arguments.toArray(String[]::new));
+            return new CommandResult(arguments, exitCode, output.toString(StandardCharsets.UTF_8), errors.toString());
+        } finally {
+            System.setOut(before);
+        }
+    }
+
+    private static String field(String document, String name) {
+        return JsonParser.parseString(document).getAsJsonObject().get(name).getAsString();
+    }
+
+    private static void contains(String text, String part) {
+        assertTrue(text.contains(part), text);
+    }
+}

@@ -1,0 +1,14 @@
+// Must compile: shows that the declarations of the node:test wrapper accept each form of call.
+import { test } from 'node:test';
+import { withBalsa } from '../../test-kit/node/index.js';
+
+test('types', withBalsa({ brokers: 5 }, async (balsa, t) => {
+  await using held = await balsa.hold('commit', { group: t.name, applied: true });
+  await held.wait({ hits: 2 });
+  const hits: number = await balsa.error('produce', 'POLICY_VIOLATION', { skip: 1 }, (rule) => rule.hits());
+  const text: string = await balsa.loseUnreplicated('orders', async (rule) => `${await rule.hits()} of ${hits}`);
+  await (await balsa.unavailable('orders')).remove();
+  await balsa.check({ processed: [text, Buffer.of(), { topic: 'orders', partition: 0, offset: 0n }] });
+  // @ts-expect-error There is no such operation.
+  await balsa.hold('comit');
+}));

@@ -1,0 +1,82 @@
+package dev.balsa.junit;
+
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * What a test knows about its application, for the verdict to compare with the logs. Immutable.
+ *
+ * <pre>{@code
+ * balsa.check(claims().processed(billing.invoiced()));
+ * }</pre>
+ */
+public final class Claims {
+    private final Json fields;
+
+    /**
+     * The place of a record in a log.
+     *
+     * @param topic the topic
+     * @param partition the partition
+     * @param offset the offset
+     */
+    public record Position(String topic, int partition, long offset) {}
+
+    private Claims(Json fields) {
+        this.fields = fields;
+    }
+
+    /** Returns claims that say nothing yet. */
+    public static Claims claims() {
+        return new Claims(Json.EMPTY);
+    }
+
+    /** Lists the whole key or value of each record that the application has processed, once per time. */
+    public Claims processed(Collection<String> keysOrValues) {
+        return with("processed", List.copyOf(keysOrValues));
+    }
+
+    /** Replaces {@link #processed} for records that are not text. */
+    public Claims processedPositions(Collection<Position> positions) {
+        return with(
+                "processed",
+                positions.stream()
+                        .map(each -> Json.of("topic", each.topic())
+                                .with("partition", each.partition())
+                                .with("offset", each.offset()))
+                        .toList());
+    }
+
+    /** Names the group that has processed the records, if there are several. */
+    public Claims group(String group) {
+        return with("group", group);
+    }
+
+    /** Forbids processing a record twice, even after a crash. */
+    public Claims exactlyOnce() {
+        return with("exactly_once", true);
+    }
+
+    /** Lists the keys or values that the application has reported as written. Other sends may then fail. */
+    public Claims sent(Collection<String> keysOrValues) {
+        return with("sent", List.copyOf(keysOrValues));
+    }
+
+    /** Names the topics in which no key may occur twice, for output whose value differs each time. */
+    public Claims uniqueKeys(String... topics) {
+        return with("unique_keys", List.of(topics));
+    }
+
+    Json fields() {
+        return fields;
+    }
+
+    private Claims with(String name, Object value) {
+        return new Claims(fields.with(name, value));
+    }
+
+    @Override
+    public String toString() {
+        return fields.toString();
+    }
+}

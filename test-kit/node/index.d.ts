@@ -1,0 +1,179 @@
+import type { AssertionError } from 'node:assert';
+import type { TestContext } from 'node:test';
+
+/** Tests with the same `brokers`, `processes` and `config` share a cluster. `BALSA_CONTROL` overrides these three. */
+export interface Options {
+  /** Default: 3. */
+  brokers?: number;
+  /** Runs each broker in a process of its own, so that faults are real signals. Default: false. */
+  processes?: boolean;
+  /** Broker options. */
+  config?: Record<string, string | number | boolean>;
+  /** The directory for timelines. Default: `BALSA_REPORTS`, or `balsa-reports`. */
+  reports?: string;
+}
+
+export type Body = (balsa: Balsa, context: TestContext) => unknown;
+
+/** Returns a test function that resets the cluster, runs the body, and fails if a rule never hit. */
+export function withBalsa(body: Body): (context?: TestContext) => Promise<void>;
+export function withBalsa(options: Options, body: Body): (context?: TestContext) => Promise<void>;
+
+/** The cluster has refused a request, or cannot be used. */
+export class ControlError extends Error {
+  /** The control API's code, or `unavailable`. */
+  readonly code: string;
+}
+
+/** A key or value. Bytes must be UTF-8. */
+export type Text = string | Uint8Array;
+
+export type Operation = 'produce' | 'fetch' | 'commit' | 'join' | 'heartbeat' | 'end_transaction' | 'metadata';
+
+export interface Filters {
+  clientId?: string;
+  topic?: string;
+  group?: string;
+  transactionalId?: string;
+  /** The number of matching requests to spare first. Default: 0. */
+  skip?: number;
+  /** Default: 1. */
+  times?: number | 'always';
+  /** Lets the request take effect first. Default: true for `delay`, false for `error`, `hold` and `killBroker`. */
+  applied?: boolean;
+}
+
+export interface Timeout {
+  timeoutMs?: number;
+}
+
+/** A broker, a partition's leader, or the coordinator of a group or a transactional id. */
+export type Target = Timeout &
+  ({ broker: number } | { topic: string; partition?: number } | { group: string } | { transactionalId: string });
+
+/** Disturbs matching requests until it is removed. */
+export interface Rule extends AsyncDisposable {
+  hits(): Promise<number>;
+  /** Waits until the rule has hit this often, by default once. */
+  wait(options?: Timeout & { hits?: number }): Promise<void>;
+  /** Lets the held requests continue. */
+  release(): Promise<void>;
+  /** Closes the connections of the held requests. */
+  drop(): Promise<void>;
+  /** Ends the rule, releases its requests, and waits for the broker faults that it has started. */
+  remove(): Promise<void>;
+}
+
+/** Returns the rule. With a callback, it removes the rule afterwards, and returns the callback's result. */
+export interface AddRule<Arguments extends unknown[], Fields = Filters> {
+  <T>(...args: [...Arguments, during: (rule: Rule) => T]): Promise<Awaited<T>>;
+  <T>(...args: [...Arguments, fields: Fields, during: (rule: Rule) => T]): Promise<Awaited<T>>;
+  (...args: [...Arguments, fields?: Fields]): Promise<Rule>;
+}
+
+/** What the test knows about its application. */
+export interface Claims {
+  /** What the application has processed, once per time: keys, values or positions. */
+  processed?: Iterable<Text | { topic: string; partition: number; offset: number | bigint }>;
+  /** The group that has processed them, if there are several. */
+  group?: string;
+  /** The keys or values that the application has reported as written. */
+  sent?: Iterable<Text>;
+  /** Topics in which no key may occur twice. */
+  uniqueKeys?: Iterable<string>;
+  /** No record may be processed twice, even after a crash. */
+  exactlyOnce?: boolean;
+}
+
+export interface Finding {
+  kind: string;
+  client: string;
+  topic: string;
+  message: string;
+  fault: string;
+  remedy: string;
+  count: number;
+}
+
+export interface Verdict {
+  passed: boolean;
+  recordsChecked: number;
+  report: string;
+  findings: Finding[];
+}
+
+export interface CheckFailed extends AssertionError {
+  readonly verdict: Verdict;
+  /** The path of the HTML timeline. */
+  readonly timeline: string;
+}
+
+/** One test's use of a cluster. docs/reference/test-cluster.md describes each call. */
+export interface Balsa {
+  /** The bootstrap servers for Kafka clients. */
+  readonly kafka: string;
+  /** The bootstrap servers for Balsa's clients. */
+  readonly grpc: string;
+  /** The address of the control API. */
+  readonly control: string;
+
+  createTopic(
+    name: string,
+    options?: { partitions?: number; replicationFactor?: number; configs?: Options['config'] },
+  ): Promise<void>;
+  /** Writes values or records. Creates the topic if necessary. */
+  produce(topic: string, records: Iterable<Text | { key?: Text; value?: Text; partition?: number }>): Promise<void>;
+  /** Returns the committed records. */
+  records(topic: string): Promise<{ partition: number; offset: number; key: string | null; value: string | null }[]>;
+  /** Waits until the group has committed all records. */
+  drain(group: string, options?: Timeout & { topics?: string[] }): Promise<void>;
+
+  /** Fails a request before it takes effect. */
+  loseRequest: AddRule<[on: Operation]>;
+  /** Fails a request after it has taken effect. */
+  loseResponse: AddRule<[on: Operation]>;
+  /** Responds with a Kafka error or a Balsa reason. */
+  error: AddRule<[on: Operation, error: string]>;
+  /** Delays a response, or with `applied: false` a request. */
+  delay: AddRule<[on: Operation, ms: number]>;
+  /** Holds a request, or with `applied: true` its response, until the rule releases it. */
+  hold: AddRule<[on: Operation]>;
+  /** Kills the broker that receives a request. */
+  killBroker: AddRule<[on: Operation]>;
+  /** Replaces the leader after it has appended the topic's next write, and before it has replicated it. */
+  loseUnreplicated: AddRule<[topic: string], Record<string, never>>;
+  /** Fails all writes and reads of the topic as if it had no leader. */
+  unavailable: AddRule<[topic: string], { ms?: number }>;
+
+  /** Ends a broker abruptly, and returns its id. */
+  kill(target: Target): Promise<number>;
+  /** Ends a broker gracefully, and returns its id. */
+  stop(target: Target): Promise<number>;
+  /** Freezes a broker, and returns its id. */
+  pause(target: Target): Promise<number>;
+  /** Kills a broker and starts it again, and returns its id. */
+  restart(target: Target): Promise<number>;
+  start(broker: number): Promise<void>;
+  resume(broker: number): Promise<void>;
+  rollingRestart(): Promise<void>;
+  /** Returns the new leader. */
+  moveLeader(topic: string, options?: { partition?: number; to?: number }): Promise<number>;
+  /** Returns the new coordinator. */
+  moveCoordinator(group: string, options?: Timeout & { to?: number }): Promise<number>;
+  /** Makes every member revoke all of its partitions. The members must poll meanwhile. */
+  rebalance(group: string, options?: Timeout & { wait?: boolean }): Promise<void>;
+  /** Removes all members, or those with this member, client or instance id. Returns their member ids. */
+  expireSession(group: string, options?: Timeout & { member?: string }): Promise<string[]>;
+  abortTransaction(transactionalId: string, options?: Timeout): Promise<void>;
+  /** Ends all faults, starts the brokers that are down, and waits for full replication. */
+  heal(): Promise<void>;
+  /** Heals, and deletes all topics, groups, rules and evidence. */
+  reset(): Promise<void>;
+
+  /** Returns the findings of `check` instead of rejecting. */
+  verdict(claims?: Claims): Promise<Verdict>;
+  /** Rejects with a {@link CheckFailed}, and writes a timeline, if records were lost, duplicated or skipped. */
+  check(claims?: Claims): Promise<void>;
+  /** Rejects if a rule never hit, unless `check` has reported it. This runs after each test. */
+  checkRules(): Promise<void>;
+}

@@ -1,0 +1,6 @@
+"""Tests an application under broker faults. Only the module plugin needs pytest."""
+
+from ._balsa import Balsa, CheckFailed, Finding, Record, Rule, Verdict, cluster
+from ._control import ControlError
+
+__all__ = ["Balsa", "CheckFailed", "ControlError", "Finding", "Record", "Rule", "Verdict", "cluster"]
