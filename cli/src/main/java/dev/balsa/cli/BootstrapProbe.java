@@ -10,12 +10,16 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import java.net.InetSocketAddress;
+import java.security.Security;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -28,26 +32,41 @@ import org.jspecify.annotations.Nullable;
 final class BootstrapProbe {
     private static final long RETRY_MS = 200;
     private static final long NOTICE_MS = 2_000;
+    /** A lookup that takes longer has probably lost its query. Resolvers wait 5 s before they repeat one. */
+    private static final long SLOW_LOOKUP_MS = 3_000;
     /** The first call loads the code of HTTP/2 and TLS, which takes up to this many times as long as loading gRPC. */
     private static final int FIRST_CALL_LOAD_FACTOR = 4;
 
     private static final String NO_RESPONSE = "no response";
+    private static final String NO_DNS_RESPONSE = "no response from DNS";
     private static final Pattern SOCKET_ERROR =
             Pattern.compile("connection refused|connection timed out|no route to host|network is unreachable");
 
     private final List<Endpoint> endpoints;
     private final ChannelSecurity security;
+    private final Predicate<String> resolver;
     private final Map<Endpoint, String> failures = new ConcurrentHashMap<>();
     private final CountDownLatch ended = new CountDownLatch(1);
 
     BootstrapProbe(List<Endpoint> endpoints, ChannelSecurity security) {
+        this(endpoints, security, BootstrapProbe::resolves);
+        // By default the JVM would answer every retry of the next 10 s with the first failure.
+        Security.setProperty("networkaddress.cache.negative.ttl", "0");
+    }
+
+    /** @param resolver tells whether a host has an address; may block */
+    BootstrapProbe(List<Endpoint> endpoints, ChannelSecurity security, Predicate<String> resolver) {
         this.endpoints = endpoints;
+        this.resolver = resolver;
         // Without the password or token, so that a wrong one counts as a single failed login.
         this.security = new ChannelSecurity(security.tls(), null);
     }
 
-    /** @throws CommandFailure with each address and its problem, if none responds in time */
-    void await(long timeoutMs, Terminal terminal) {
+    /**
+     * @param dnsTimeoutMs replaces {@code timeoutMs} while DNS does not respond, which says nothing about the address
+     * @throws CommandFailure with each address and its problem, if none responds in time
+     */
+    void await(long timeoutMs, long dnsTimeoutMs, Consumer<String> progress) {
         // Loading gRPC takes seconds on a busy machine, and must not count as waiting.
         long loadNanos = System.nanoTime();
         GrpcChannels.builder(endpoints.getFirst(), security).build().shutdownNow();
@@ -62,15 +81,19 @@ final class BootstrapProbe {
             while (!hasEnded(RETRY_MS)) {
                 long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
                 boolean haveAllFailed = failures.keySet().containsAll(endpoints);
-                if (elapsedMs >= (haveAllFailed ? timeoutMs : attemptMs)) {
+                boolean isDnsSilent = failures.containsValue(NO_DNS_RESPONSE);
+                if (elapsedMs >= (haveAllFailed ? timeoutMs : attemptMs)
+                        && (!isDnsSilent || elapsedMs >= dnsTimeoutMs)) {
                     throw new CommandFailure(
                             ExitCode.UNAVAILABLE,
                             "no broker is reachable at " + describe(),
-                            "balsa up, another --bootstrap, or --connect-timeout 1m if the brokers are starting");
+                            isDnsSilent
+                                    ? "getent hosts NAME, to check this machine's DNS"
+                                    : "balsa up, another --bootstrap, or --connect-timeout 1m if the brokers are starting");
                 }
                 if (!hasNotified && elapsedMs >= NOTICE_MS && haveAllFailed) {
                     hasNotified = true;
-                    terminal.progress("waiting for " + describe());
+                    progress.accept("waiting for " + describe());
                 }
             }
         } finally {
@@ -91,10 +114,10 @@ final class BootstrapProbe {
 
     /** Returns null after any response. The command itself reports a rejection, such as a failed TLS handshake. */
     private @Nullable String attempt(Endpoint endpoint, long timeoutMs) {
-        // gRPC would log a stack trace for every failed lookup. With a proxy, the name need not resolve here.
-        if (System.getProperty("https.proxyHost") == null
-                && new InetSocketAddress(endpoint.host(), endpoint.port()).isUnresolved()) {
-            return "unknown host";
+        // gRPC would log a stack trace for every failed lookup.
+        String lookupFailure = lookUp(endpoint);
+        if (lookupFailure != null) {
+            return lookupFailure;
         }
         ManagedChannel channel =
                 GrpcChannels.builder(endpoint, security).disableRetry().build();
@@ -109,6 +132,28 @@ final class BootstrapProbe {
         } finally {
             channel.shutdownNow();
         }
+    }
+
+    /** Returns null if the host has an address. Only its duration tells a lookup's timeout from an unknown name. */
+    private @Nullable String lookUp(Endpoint endpoint) {
+        CompletableFuture<Boolean> lookup = CompletableFuture.supplyAsync(
+                () -> resolver.test(endpoint.host()),
+                Thread.ofPlatform().name("lookup-" + endpoint).daemon()::start);
+        boolean isSlow = lookup.thenApply(_ -> false)
+                .completeOnTimeout(true, SLOW_LOOKUP_MS, TimeUnit.MILLISECONDS)
+                .join();
+        if (isSlow) {
+            failures.put(endpoint, NO_DNS_RESPONSE);
+        }
+        if (lookup.join()) {
+            return null;
+        }
+        return isSlow ? NO_DNS_RESPONSE : "unknown host";
+    }
+
+    /** With a proxy, the name need not resolve here. */
+    private static boolean resolves(String host) {
+        return System.getProperty("https.proxyHost") != null || !new InetSocketAddress(host, 0).isUnresolved();
     }
 
     private static String cause(Status status) {

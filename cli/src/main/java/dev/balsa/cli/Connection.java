@@ -45,7 +45,7 @@ public final class Connection {
             paramLabel = "DURATION",
             converter = Units.WholeSeconds.class,
             description =
-                    "How long to wait for the first response of any broker (default: 8s, or default.api.timeout.ms if it is set). 0 leaves the waiting to the requests.")
+                    "How long to wait for the first response of any broker (default: default.api.timeout.ms if it is set, else 8s, and 1m while DNS does not respond). 0 leaves the waiting to the requests.")
     private @Nullable Integer connectSeconds;
 
     @Mixin
@@ -83,18 +83,18 @@ public final class Connection {
     public Map<String, String> connect(Terminal terminal) throws IOException {
         Map<String, String> options = options();
         OptionValues values = AdminOptions.TABLE.read(AdminOptions.selectFrom(options));
-        long timeoutMs = CONNECT_TIMEOUT_MS;
-        if (connectSeconds != null) {
-            timeoutMs = connectSeconds * 1_000L;
-        } else if (options.containsKey(AdminOptions.DEFAULT_API_TIMEOUT_MS)) {
-            timeoutMs = values.longValue(AdminOptions.DEFAULT_API_TIMEOUT_MS);
-        }
+        long dnsTimeoutMs = connectSeconds != null
+                ? connectSeconds * 1_000L
+                : values.longValue(AdminOptions.DEFAULT_API_TIMEOUT_MS);
+        boolean isExplicit = connectSeconds != null || options.containsKey(AdminOptions.DEFAULT_API_TIMEOUT_MS);
+        long timeoutMs = isExplicit ? dnsTimeoutMs : CONNECT_TIMEOUT_MS;
         try {
             if (timeoutMs > 0) {
                 List<Endpoint> endpoints = values.list(AdminOptions.BOOTSTRAP_SERVERS).stream()
                         .map(Endpoint::parse)
                         .toList();
-                new BootstrapProbe(endpoints, ClientSecurity.of(options)).await(timeoutMs, terminal);
+                new BootstrapProbe(endpoints, ClientSecurity.of(options))
+                        .await(timeoutMs, dnsTimeoutMs, terminal::progress);
             }
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(ExitCode.USAGE, String.valueOf(e.getMessage()), "another --bootstrap");
