@@ -96,6 +96,7 @@ export class Fetcher {
     const fetches = new Map<FetchSession, PartitionState[]>();
     const buffered = new Set<FetchSession>();
     for (const state of this.#active) {
+      state.enterRecreatedTopic();
       if (state.position === 'committed' && !this.#coordinator) state.position = state.fallback;
       if (state.busy || state.error) continue;
       if (state.position === 'committed') uncommitted.push(state);
@@ -297,9 +298,7 @@ export class Fetcher {
       if (id === state.topicId) return;
       const message = `Topic ${state.topic} was deleted and created again, so the position in ${nameOf(state)} is reset`;
       this.#cluster.warn(new BalsaError('UNKNOWN_TOPIC', message));
-      state.topicId = id;
-      if (state.fallback === 'latest') state.fallback = 'earliest';
-      state.seek('committed');
+      state.nextTopicId = id;
     } catch (thrown) {
       const error = amend(thrown);
       if (!error.retriable) this.#report(state, error);

@@ -10,6 +10,8 @@ export class PartitionState implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
   topicId: string;
+  /** The id of the recreated topic. It applies from the next read, since commits until then are for the old records. */
+  nextTopicId: string | undefined;
   /** The offset of the next record to return, or how to find it. */
   position: bigint | 'committed' | OffsetReset = 'committed';
   /** Where to start without a committed offset. */
@@ -49,6 +51,15 @@ export class PartitionState implements TopicPartition {
     this.version++;
     this.error = undefined;
     this.#records = [];
+  }
+
+  /** Discards the position if the topic was recreated. */
+  enterRecreatedTopic(): void {
+    if (this.nextTopicId === undefined) return;
+    this.topicId = this.nextTopicId;
+    this.nextTopicId = undefined;
+    if (this.fallback === 'latest') this.fallback = 'earliest';
+    this.seek('committed');
   }
 
   /** Returns to an earlier offset, by default the committed one. */

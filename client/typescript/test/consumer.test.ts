@@ -175,6 +175,31 @@ for (const mode of ['assign', 'subscribe'] as const) {
   });
 }
 
+test('the commit of a record that outlives its topic skips nothing in the recreated one', async (t) => {
+  const fixture = await Fixture.start(t);
+  await fixture.write(['old']);
+  const [recreated, noticed] = [latch(), latch()];
+  fixture.intercept(FetchService.method.fetch, async ({ partitions }, forward) => {
+    const { target, offset } = partitions[0]!;
+    if (offset === 0n) return forward();
+    await recreated.opened;
+    return { partitions: [{ target, outcome: { case: 'error' as const, value: { reason: 'UNKNOWN_TOPIC' } } }] };
+  });
+  const onWarning = ({ message }: Error) => void (message.includes('created again') && noticed.open());
+  const consumer = fixture.consumer({ autoCommit: false, onWarning });
+  await consumer.assign([fixture.first]);
+  await consumer.poll(Infinity);
+  await fixture.admin.deleteTopic(fixture.topic);
+  await fixture.admin.createTopic(fixture.topic);
+  await fixture.write(['first', 'second']);
+  recreated.open();
+  await noticed.opened;
+  fixture.intercept(FetchService.method.fetch);
+  // The coordinator rejects this commit only once it knows of the deletion.
+  await Promise.allSettled([consumer.commit([{ ...fixture.first, offset: 1n }])]);
+  assert.equal(String((await consumer.poll(Infinity))[0]!.value), 'first');
+});
+
 test('a position is not used in another cluster', async (t) => {
   const fixture = await Fixture.start(t);
   await fixture.write(['v']);
