@@ -31,8 +31,12 @@ final class Control implements AutoCloseable {
 
     /** Starts a cluster whose control API runs in this JVM. */
     static Control start(int brokers, boolean hasProcesses) throws IOException, ConfigException {
+        return start(ClusterOptions.of(brokers, hasProcesses));
+    }
+
+    static Control start(ClusterOptions options) throws IOException, ConfigException {
         Janitor janitor = new Janitor();
-        TestKit kit = new TestKit(ClusterOptions.of(brokers, hasProcesses), janitor);
+        TestKit kit = new TestKit(options, janitor);
         ControlServer server = new ControlServer(kit, () -> {});
         Control control = new Control(kit.addresses());
         control.owned.addAll(List.of(server, kit, janitor));
