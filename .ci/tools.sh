@@ -48,11 +48,6 @@ select_jdk() {
   echo "JAVA_HOME=$JAVA_HOME"
 }
 
-# Two steps can run at once, and apt fails instead of waiting for its lock.
-locked() {
-  flock -o "$tools/apt.lock" "$@"
-}
-
 # Takes pairs of a command or path and the Debian package that has it.
 require_debian() {
   local missing=() pair
@@ -62,8 +57,8 @@ require_debian() {
   [[ ${#missing[@]} -gt 0 ]] || return 0
   [[ $EUID -eq 0 ]] || { echo "error: this step needs: sudo apt-get install ${missing[*]}" >&2; return 1; }
   echo "Installing: ${missing[*]}"
-  locked apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive locked apt-get install -y -qq "${missing[@]}" >/dev/null
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "${missing[@]}" >/dev/null
 }
 
 # Takes a Debian package and its commands. Unpacks it, since installing it would start a service.
@@ -71,7 +66,7 @@ require_unpacked() {
   ! hash "${@:2}" 2>/dev/null || return 0
   local directory=$tools/$1
   mkdir -p "$directory"
-  (cd "$directory" && { locked apt-get download -qq "$1" || { locked apt-get update -qq && locked apt-get download -qq "$1"; }; })
+  (cd "$directory" && { apt-get download -qq "$1" || { apt-get update -qq && apt-get download -qq "$1"; }; })
   dpkg-deb -x "$directory/$1"_*.deb "$directory"
   PATH=$directory/usr/bin:$PATH
 }

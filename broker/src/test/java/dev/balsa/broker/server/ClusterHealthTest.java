@@ -32,11 +32,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The very first health check after a fault must report it, so these tests poll only for recovery. */
 @Tag("long")
 class ClusterHealthTest {
+    private static final String SLOW_NETWORK = "slow-network";
+
     @TempDir
     Path directory;
 
@@ -44,8 +47,12 @@ class ClusterHealthTest {
     private LocalBrokers brokers;
 
     @BeforeEach
-    void start() throws Exception {
+    void start(TestInfo test) throws Exception {
         brokers = new LocalBrokers(directory, 3, 3).option("fault.injection.enable", "true");
+        if (test.getTags().contains(SLOW_NETWORK)) {
+            // Elections end promptly only if a round trip, here 500 ms, is far below this timeout (Raft paper, 5.6).
+            brokers.option("election.timeout.ms", "2500");
+        }
         brokers.start(1);
         brokers.start(2);
         brokers.start(3, thirdDisk);
@@ -110,6 +117,7 @@ class ClusterHealthTest {
     }
 
     @Test
+    @Tag(SLOW_NETWORK)
     void transfersAndElectionsAreNotLeaderless() {
         var partitions = PartitionServiceGrpc.newBlockingStub(brokers.channel(1));
         var transfer = TransferLeadershipRequest.newBuilder()
