@@ -101,7 +101,7 @@ public sealed interface ControllerCommand {
         }
     }
 
-    /** What it means if a reassignment changes the number of replicas. */
+    /** The policy for a reassignment that changes the number of replicas. */
     enum Resizing {
         FORBIDDEN,
         /** The topic's replication factor follows once all of its partitions have the new number. */

@@ -15,7 +15,7 @@ public record BatchLimit(int maxBytes, Cause cause, int brokerId) {
 
     public static final BatchLimit HIGHEST = new BatchLimit(RecordBatch.MAX_BYTES, Cause.FORMAT, -1);
 
-    /** A batch has copies in its request, in the log and in responses, and several batches are under way. */
+    /** A batch has copies in its request, in the log and in responses, and several batches are in flight. */
     private static final int BATCHES_PER_HEAP = 16;
 
     private static final int BATCHES_PER_DIRECT_MEMORY = 4;

@@ -33,7 +33,7 @@ public final class ElectLeadersHandler {
                         ElectLeadersResponseData.class,
                         ElectLeadersHandler::elect)
                 .withNote(
-                        "An unclean election elects nobody: a partition without a majority gets `ELIGIBLE_LEADERS_NOT_AVAILABLE`.");
+                        "Unclean election is not supported: a partition without a majority gets `ELIGIBLE_LEADERS_NOT_AVAILABLE`.");
     }
 
     private static CompletableFuture<ElectLeadersResponseData> elect(

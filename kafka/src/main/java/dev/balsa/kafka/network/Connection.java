@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Connection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
-    /** What a Produce request may hold beside the largest batch. */
+    /** The bytes that a Produce request may hold beside the largest batch. */
     private static final int ENVELOPE_BYTES = 1 << 20;
 
     /** A response that has advanced by this many bytes is not stalled. */

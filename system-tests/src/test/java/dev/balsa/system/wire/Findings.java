@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** What all sequences of a run have found, with the shortest example of each kind of difference. Thread-safe. */
+/** The results of all sequences of a run, with the shortest example of each kind of difference. Thread-safe. */
 final class Findings {
     private final Map<String, List<String>> unknown = new TreeMap<>();
     private final Set<KnownDifference> unseen = EnumSet.allOf(KnownDifference.class);

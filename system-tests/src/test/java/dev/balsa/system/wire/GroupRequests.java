@@ -63,7 +63,7 @@ final class GroupRequests {
         return request.variant("unknown topic", "name: missing, topic_id: %s", TopicRequests.UNKNOWN_ID);
     }
 
-    /** Returns a request of somebody who is no member. */
+    /** Returns a request from a non-member. */
     static Request ofOutsider(Pair pair, String group) {
         return pair.any(
                 describe(group).with("include_authorized_operations: %s", pair.oneIn(2)),
