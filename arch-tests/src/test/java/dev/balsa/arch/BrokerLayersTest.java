@@ -42,7 +42,7 @@ class BrokerLayersTest {
             List.of("replication"),
             List.of("metadata"),
             List.of("security"),
-            List.of("limit"),
+            List.of("limit", "objectstore"),
             List.of("config", "error", "fault"));
 
     @Test

@@ -26,6 +26,9 @@ public final class FeatureLevel {
     /** Transaction coordinators split writes by key, and store the partition counts that they used. */
     public static final int KEYED_TRANSACTIONS = 9;
 
+    /** TIERED entries, backups and restores. */
+    public static final int OBJECT_STORAGE = 9;
+
     /** The highest level that this version supports; new clusters start at it. */
     public static final int LATEST = COMPRESSED_LINEAGES;
 

@@ -6,6 +6,7 @@ import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.io.FileIo;
+import dev.balsa.log.io.ObjectStore;
 import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
@@ -47,6 +48,11 @@ public interface BrokerPlatform {
     MultiRaftHost host(HostSettings settings, HostDependencies dependencies, BrokerNetwork network);
 
     BrokerNetwork network(BrokerSecurity security);
+
+    /** Replaces the store that {@code object.store.url} names. */
+    default Optional<ObjectStore> objectStore() {
+        return Optional.empty();
+    }
 
     /** The maximum heap size, to which memory budgets are scaled. */
     long heapBytes();

@@ -1,0 +1,59 @@
+package dev.balsa.log.io;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.OptionalLong;
+
+/**
+ * A store of immutable objects, such as an S3 bucket. Keys are relative paths of ASCII letters, digits and {@code ._-}.
+ * Thread-safe. Every method blocks, and reports a fault of the store as {@link ObjectStoreException}. A write or deletion
+ * that has failed may still take effect, at any later time.
+ */
+public interface ObjectStore extends AutoCloseable {
+    /** The content of an upload, which the store may read several times. */
+    interface Content {
+        InputStream open() throws IOException;
+    }
+
+    /** An element of a listing. */
+    record Listed(String key, long sizeBytes) {}
+
+    /**
+     * A part of a listing, in any order.
+     *
+     * @param nextToken empty on the last page
+     */
+    record Page(List<Listed> objects, String nextToken) {}
+
+    /** Creates or replaces an object. An exception of {@code content} is rethrown unchanged. */
+    void put(String key, long sizeBytes, Content content) throws IOException;
+
+    default void put(String key, byte[] content) throws IOException {
+        put(key, content.length, () -> new ByteArrayInputStream(content));
+    }
+
+    /** Returns {@code length} bytes from {@code position}, or fewer, even none, if the object ends before. */
+    byte[] get(String key, long position, int length) throws IOException;
+
+    /** Returns the size in bytes; empty if the object does not exist. */
+    OptionalLong head(String key) throws IOException;
+
+    /** Copies an object within the store. The copy is independent of the original. */
+    void copy(String fromKey, String toKey) throws IOException;
+
+    /**
+     * Lists up to 1,000 objects at any depth below a prefix.
+     *
+     * @param prefix ends with a slash
+     * @param token empty for the first page
+     */
+    Page list(String prefix, String token) throws IOException;
+
+    /** Succeeds also if the object does not exist. */
+    void delete(String key) throws IOException;
+
+    @Override
+    default void close() {}
+}

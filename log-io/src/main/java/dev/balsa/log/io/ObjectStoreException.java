@@ -1,0 +1,34 @@
+package dev.balsa.log.io;
+
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** A fault of an {@link ObjectStore} or of an object in it. The message is fit for clients and holds no secret. */
+public final class ObjectStoreException extends IOException {
+    /** What the caller can conclude. */
+    public enum Kind {
+        /** A timeout, or an error of the network or the server. A retry may succeed. */
+        UNAVAILABLE,
+        /** There is no such bucket or directory, or access is denied. Says nothing about any object. */
+        MISCONFIGURED,
+        /** The store works and lacks the object. */
+        NOT_FOUND,
+        /** The object has a wrong size or checksum. */
+        CORRUPT
+    }
+
+    private final Kind kind;
+
+    public ObjectStoreException(Kind kind, String message) {
+        this(kind, message, null);
+    }
+
+    public ObjectStoreException(Kind kind, String message, @Nullable Throwable cause) {
+        super(message, cause);
+        this.kind = kind;
+    }
+
+    public Kind kind() {
+        return kind;
+    }
+}
