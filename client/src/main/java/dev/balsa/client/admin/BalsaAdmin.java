@@ -400,6 +400,11 @@ public final class BalsaAdmin implements AutoCloseable {
         return new MaintenanceAdmin(calls);
     }
 
+    /** Backups and restores; usable until this client is closed. */
+    public BackupAdmin backups() {
+        return new BackupAdmin(calls);
+    }
+
     /** Cancels all calls and closes all connections. */
     @Override
     public void close() {

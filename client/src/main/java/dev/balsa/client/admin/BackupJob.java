@@ -1,0 +1,40 @@
+package dev.balsa.client.admin;
+
+/**
+ * A backup or restore. Its progress can decrease when a step is repeated, and the totals are 0 until they are known.
+ *
+ * @param startTimeMs Unix time
+ * @param phase the current step, for display
+ * @param error why the job failed or, while it runs, why it is retrying; otherwise empty
+ */
+public record BackupJob(
+        String jobId,
+        Kind kind,
+        State state,
+        String backupId,
+        long startTimeMs,
+        String phase,
+        long doneBytes,
+        long totalBytes,
+        int donePartitions,
+        int totalPartitions,
+        String error) {
+    /** What a job does. */
+    public enum Kind {
+        BACKUP,
+        RESTORE_CLUSTER,
+        RESTORE_TOPIC,
+        /** Reported by a newer broker. */
+        UNKNOWN
+    }
+
+    /** Whether and how a job has ended. */
+    public enum State {
+        RUNNING,
+        COMPLETE,
+        /** Includes cancelled jobs. */
+        FAILED,
+        /** Reported by a newer broker. */
+        UNKNOWN
+    }
+}

@@ -1,0 +1,11 @@
+package dev.balsa.client.admin;
+
+import java.util.List;
+
+/** The progress or result of checking a backup. It is intact if the result has no problems. */
+public record BackupVerification(
+        String backupId, long checkedObjects, long checkedBytes, long totalBytes, List<ObjectProblem> problems) {
+    public BackupVerification {
+        problems = List.copyOf(problems);
+    }
+}
