@@ -98,6 +98,7 @@ public final class ImageBuilder {
             case FeatureLevelRaised raised -> featureLevel = Math.max(featureLevel, raised.level());
             case DirectoriesFenced lost -> applyFence(lost.directories());
             case MetadataRecord.PartitionCut cut -> applyCut(cut);
+            case MetadataRecord.RestoreFinished finished -> applyRestoreFinished(finished.topicId());
             case MetadataRecord.MembershipChanged changed -> membership = changed.membership();
             case MetadataRecord.BrokerUnregistered gone -> applyUnregistration(gone.brokerId());
             case MetadataRecord.ReplicationFactorChanged changed -> applyReplicationFactor(changed);
@@ -243,6 +244,12 @@ public final class ImageBuilder {
         require(!changed.replicas().isEmpty(), changed.group() + " is left without replicas");
         PartitionAssignment before = partitionOf(changed.group());
         change(before, before.partition().withReplicas(changed.replicas()));
+    }
+
+    private void applyRestoreFinished(UUID topicId) {
+        for (PartitionImage partition : topicOf(topicId).partitions()) {
+            change(partitionOf(partition.group()), partition.withoutRestoreSource());
+        }
     }
 
     private void applyCut(MetadataRecord.PartitionCut record) {

@@ -51,7 +51,20 @@ public sealed interface MetadataRecord {
     }
 
     /** Adds the topic's next partition. */
-    record PartitionCreated(UUID topicId, PartitionImage partition) implements MetadataRecord {}
+    record PartitionCreated(UUID topicId, PartitionImage partition) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return partition.restoreSource().isPresent() ? FeatureLevel.OBJECT_STORAGE : FeatureLevel.BASELINE;
+        }
+    }
+
+    /** Clears the restore sources of a topic. Replicas that have not been restored copy the log from their leader. */
+    record RestoreFinished(UUID topicId) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.OBJECT_STORAGE;
+        }
+    }
 
     /** Deletes a topic and all its partitions. */
     record TopicDeleted(UUID topicId) implements MetadataRecord {}

@@ -21,6 +21,7 @@ import dev.balsa.raft.ReplicaId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -30,7 +31,7 @@ import java.util.UUID;
 /** Serializes metadata records; see {@code metadata_log.proto}. */
 public final class MetadataRecordCodec {
     /** The highest supported format version. */
-    static final int VERSION = 8;
+    static final int VERSION = 9;
 
     private MetadataRecordCodec() {}
 
@@ -59,6 +60,10 @@ public final class MetadataRecordCodec {
             case TOPIC_CREATED -> topic(message.getTopicCreated());
             case TOPIC_CONFIGURED -> configured(message.getTopicConfigured());
             case CONFIGS_CHANGED -> configsChanged(message.getConfigsChanged());
+            case RESTORE_FINISHED ->
+                new MetadataRecord.RestoreFinished(new UUID(
+                        message.getRestoreFinished().getTopicIdHigh(),
+                        message.getRestoreFinished().getTopicIdLow()));
             case PARTITION_CREATED -> partition(message.getPartitionCreated());
             case TOPIC_DELETED ->
                 new TopicDeleted(new UUID(
@@ -113,7 +118,14 @@ public final class MetadataRecordCodec {
                         .setType(scope.type().name())
                         .setName(scope.name())
                         .addAllConfigs(toMessages(configs));
-            case PartitionCreated partition -> message.setPartitionCreated(toMessage(partition));
+            case PartitionCreated partition ->
+                message.setVersion(partition.featureLevel() == FeatureLevel.BASELINE ? 0 : 9)
+                        .setPartitionCreated(toMessage(partition));
+            case MetadataRecord.RestoreFinished(UUID topicId) ->
+                message.setVersion(9)
+                        .getRestoreFinishedBuilder()
+                        .setTopicIdHigh(topicId.getMostSignificantBits())
+                        .setTopicIdLow(topicId.getLeastSignificantBits());
             case TopicDeleted topic ->
                 message.getTopicDeletedBuilder()
                         .setTopicIdHigh(topic.topicId().getMostSignificantBits())
@@ -207,6 +219,12 @@ public final class MetadataRecordCodec {
         message.addAllTarget(partition.target()).setDecisions(partition.assignmentEpoch());
         partition.leaving().forEach(replica -> message.addLeaving(toMessage(replica)));
         partition.cuts().forEach(cut -> message.addCuts(toMessage(cut)));
+        partition
+                .restoreSource()
+                .ifPresent(source -> message.getRestoreSourceBuilder()
+                        .setKey(source.key())
+                        .setSizeBytes(source.sizeBytes())
+                        .setChecksum(source.checksum()));
         return message.build();
     }
 
@@ -291,7 +309,15 @@ public final class MetadataRecordCodec {
                         message.getDecisions(),
                         message.getCutsList().stream()
                                 .map(MetadataRecordCodec::cut)
-                                .toList()));
+                                .toList(),
+                        restoreSource(message)));
+    }
+
+    private static Optional<RestoreSource> restoreSource(dev.balsa.proto.internal.v1.PartitionCreated message) {
+        var source = message.getRestoreSource();
+        return message.hasRestoreSource()
+                ? Optional.of(new RestoreSource(source.getKey(), source.getSizeBytes(), source.getChecksum()))
+                : Optional.empty();
     }
 
     private static List<ReplicaId> replicas(List<PlacedReplica> messages) {

@@ -5,6 +5,7 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -14,8 +15,9 @@ import java.util.stream.Stream;
  * @param replicas the initial or last reported voters, preferred leader first
  * @param target broker ids of an ongoing reassignment, otherwise empty
  * @param leaving replicas that a superseded reassignment may have promoted; kept until the leader reports its voters
- * @param assignmentEpoch incremented whenever a reassignment starts or completes
+ * @param assignmentEpoch incremented whenever a reassignment starts or completes; at least 1 after a restore
  * @param cuts the forced recoveries of this partition, at most one per term
+ * @param restoreSource the backup from which {@code replicas} build their logs, until a majority has done so
  */
 public record PartitionImage(
         int partition,
@@ -24,7 +26,8 @@ public record PartitionImage(
         List<Integer> target,
         List<ReplicaId> leaving,
         int assignmentEpoch,
-        List<LogCut> cuts) {
+        List<LogCut> cuts,
+        Optional<RestoreSource> restoreSource) {
     public PartitionImage {
         replicas = List.copyOf(replicas);
         target = List.copyOf(target);
@@ -34,18 +37,40 @@ public record PartitionImage(
 
     /** Creates a partition with its initial assignment. */
     public PartitionImage(int partition, RaftGroupId group, List<ReplicaId> replicas) {
-        this(partition, group, replicas, List.of(), List.of(), 0, List.of());
+        this(partition, group, replicas, List.of(), List.of(), 0, List.of(), Optional.empty());
+    }
+
+    public PartitionImage withRestoreSource(RestoreSource source) {
+        return new PartitionImage(
+                partition, group, replicas, target, leaving, assignmentEpoch, cuts, Optional.of(source));
+    }
+
+    /** Ends the initial assignment, so that a replica that has not been restored joins without a configuration. */
+    PartitionImage withoutRestoreSource() {
+        return restoreSource.isEmpty()
+                ? this
+                : new PartitionImage(
+                        partition,
+                        group,
+                        replicas,
+                        target,
+                        leaving,
+                        Math.max(1, assignmentEpoch),
+                        cuts,
+                        Optional.empty());
     }
 
     /** @param placed the current, target and leaving replicas before this change */
     PartitionImage withTarget(List<Integer> brokers, List<ReplicaId> placed) {
         List<ReplicaId> others = new ArrayList<>(placed);
         others.removeAll(replicas);
-        return new PartitionImage(partition, group, replicas, brokers, others, assignmentEpoch + 1, cuts);
+        return new PartitionImage(
+                partition, group, replicas, brokers, others, assignmentEpoch + 1, cuts, restoreSource);
     }
 
     PartitionImage withReplicas(List<ReplicaId> voters) {
-        return new PartitionImage(partition, group, voters, List.of(), List.of(), assignmentEpoch + 1, cuts);
+        return new PartitionImage(
+                partition, group, voters, List.of(), List.of(), assignmentEpoch + 1, cuts, Optional.empty());
     }
 
     PartitionImage withCut(LogCut cut) {
@@ -55,7 +80,7 @@ public record PartitionImage(
         List<LogCut> all = new ArrayList<>(cuts);
         all.removeIf(known -> known.term() == cut.term());
         all.add(cut);
-        return new PartitionImage(partition, group, replicas, target, leaving, assignmentEpoch, all);
+        return new PartitionImage(partition, group, replicas, target, leaving, assignmentEpoch, all, restoreSource);
     }
 
     /** Whether this cut, or one of the same recovery at a lower offset, is recorded. */
@@ -91,10 +116,10 @@ public record PartitionImage(
 
     /**
      * Returns a new replica's initial Raft configuration. It is empty for a replica that joins later, which must learn
-     * the voters from the leader.
+     * the voters from the leader, and for a restored one, which gets them with its last entry.
      */
     public Configuration configurationFor(ReplicaId replica) {
-        return assignmentEpoch == 0 && replicas.contains(replica)
+        return assignmentEpoch == 0 && restoreSource.isEmpty() && replicas.contains(replica)
                 ? Configuration.ofVoters(replicas)
                 : Configuration.EMPTY;
     }
