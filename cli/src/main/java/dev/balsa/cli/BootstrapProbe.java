@@ -88,7 +88,7 @@ final class BootstrapProbe {
                             ExitCode.UNAVAILABLE,
                             "no broker is reachable at " + describe(),
                             isDnsSilent
-                                    ? "getent hosts NAME, to check this machine's DNS"
+                                    ? "getent hosts NAME, to check the name and this machine's DNS"
                                     : "balsa up, another --bootstrap, or --connect-timeout 1m if the brokers are starting");
                 }
                 if (!hasNotified && elapsedMs >= NOTICE_MS && haveAllFailed) {

@@ -89,25 +89,26 @@ public final class HealthChecker {
         if (!permits.tryAcquire()) {
             return failed(ErrorReason.THROTTLED, "too many health checks are in flight; retry shortly");
         }
-        long lastRoundNanos = clock.nanos() + electionWaitNanos;
-        return collectUntilSettled(topic, Map.of(), lastRoundNanos).whenComplete((_, _) -> permits.release());
+        return collectUntilSettled(topic, Map.of(), clock.nanos()).whenComplete((_, _) -> permits.release());
     }
 
     /** Brokers report at different moments, so a single round can miss the leader of a group even in a transfer. */
     private CompletableFuture<ClusterEvidence> collectUntilSettled(
-            String topic, Map<RaftGroupId, PartitionEvidence> earlier, long lastRoundNanos) {
+            String topic, Map<RaftGroupId, PartitionEvidence> earlier, long startNanos) {
+        // A slow round that ends after the wait may hold reports from long before the election was due.
+        boolean isLastRound = clock.nanos() - startNanos >= electionWaitNanos;
         return CompletableFuture.supplyAsync(() -> requestReports(topic), scheduler)
                 .thenCompose(requests -> await(requests, earlier, clock.nanos() + TIMEOUT.toNanos()))
                 .thenCompose(evidence -> {
                     Map<RaftGroupId, PartitionEvidence> groups = evidence.groups(topic);
-                    if (clock.nanos() - lastRoundNanos >= 0
+                    if (isLastRound
+                            || clock.nanos() - startNanos >= MAX_ELECTION_WAIT.toNanos()
                             || groups.values().stream()
                                     .noneMatch(group -> group.availability().isTransient())) {
                         return CompletableFuture.completedFuture(evidence);
                     }
                     groups.values().removeIf(group -> group.availability() != Availability.SERVING);
-                    return delay(ROUND_INTERVAL_MS)
-                            .thenCompose(_ -> collectUntilSettled(topic, groups, lastRoundNanos));
+                    return delay(ROUND_INTERVAL_MS).thenCompose(_ -> collectUntilSettled(topic, groups, startNanos));
                 });
     }
 
