@@ -378,6 +378,8 @@ class Consumer:
             offsets = {name: cursor.position for name, cursor in self._cursors.items() if cursor.position is not None}
         topic_ids = {name: self._cursor(name).topic_id for name in offsets if self._member or name in self._cursors}
         for name, offset in offsets.items():
+            self._fetcher.check_commit(name, offset)
+        for name, offset in offsets.items():
             cursor = self._cursors.get(name)
             if cursor and cursor.unprocessed is not None and offset > cursor.unprocessed:
                 cursor.unprocessed = offset if offset < (cursor.position or 0) else None

@@ -19,6 +19,7 @@ Response = TypeVar("Response")
 OffsetReset = Literal["earliest", "latest", "none"]
 log = logging.getLogger("balsa")
 
+_MAX_FORMER_POSITIONS = 10_000
 _MAX_PARTITIONS = 1_000
 _MAX_WAIT_MS = 500
 _CLOSE_TIMEOUT = 0.5
@@ -88,6 +89,8 @@ class Fetcher:
         self.returned: set[Cursor] = set()
         # The cursors outside the sessions. The others only wait for records, so polls do not visit them.
         self._active: dict[TopicPartition, Cursor] = {}
+        # The topic id and position at which the consumer left partitions, since committed offsets name no topic id.
+        self._former: dict[TopicPartition, tuple[str, int]] = {}
         self._sessions: dict[Route, FetchSession] = {}
         self._rack = "" if cluster.single_address else rack
         self._cluster = cluster
@@ -106,7 +109,18 @@ class Fetcher:
     def drop(self, partition: TopicPartition) -> None:
         self._detach(partition)
         self._active.pop(partition, None)
-        del self.cursors[partition]
+        self._remember(self.cursors.pop(partition))
+
+    def check_commit(self, partition: TopicPartition, offset: int) -> None:
+        """Raises if the consumer has reached this offset only in a deleted topic of the same name."""
+        topic_id, position = self._former.get(partition, ("", 0))
+        cursor = self.cursors.get(partition)
+        if cursor and cursor.topic_id not in ("", topic_id) and (cursor.position or 0) < offset <= position:
+            raise BalsaError(
+                "UNKNOWN_TOPIC",
+                f"the topic of {cursor.partition} was deleted and created again, and offset {offset} would skip its"
+                " new records; discard the offset, or seek to it first",
+            )
 
     def close(self) -> None:
         """Tells the brokers to drop the sessions. They also evict unused ones, so failures do not matter."""
@@ -181,6 +195,12 @@ class Fetcher:
             if partition in session.members:
                 session.remove(partition)
 
+    def _remember(self, cursor: Cursor) -> None:
+        if cursor.topic_id and cursor.position:
+            self._former[cursor.partition] = (cursor.topic_id, cursor.position)
+            if len(self._former) > _MAX_FORMER_POSITIONS:
+                del self._former[next(iter(self._former))]
+
     def _matches_metadata(self, cursor: Cursor, manual: bool) -> bool:
         topic = self._cluster.topic(cursor.partition.topic)
         if topic is None or not self._cluster.has(cursor.partition):
@@ -190,6 +210,7 @@ class Fetcher:
             cursor.topic_id = topic.id
         elif cursor.topic_id != topic.id and manual:
             log.warning("Topic %s was deleted and created again; discarding the position", cursor.partition.topic)
+            self._remember(cursor)
             self.put(Cursor(cursor.partition, topic.id, paused=cursor.paused))
         elif cursor.topic_id != topic.id:
             # Either the metadata is outdated, or the coordinator is about to change the assignment.

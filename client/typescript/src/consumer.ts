@@ -603,6 +603,7 @@ export class Consumer implements AsyncIterable<ConsumerRecord>, AsyncDisposable 
       checkTypes(entry, OFFSET_FIELDS, 'a field of an offset');
       checkPartition(entry);
       checkOffset(entry.offset);
+      this.#fetcher.checkCommit(nameOf(entry), entry.offset);
     }
     for (const entry of offsets) {
       const state = this.#fetcher.states.get(nameOf(entry));

@@ -12,6 +12,7 @@ import { fromPartitionError } from './wire-errors.js';
 
 const FAILURES_BEFORE_WARNING = 10;
 const MAX_PARTITIONS_PER_REQUEST = 1_000;
+const MAX_FORMER_POSITIONS = 10_000;
 const CLOSE_TIMEOUT_MS = 500;
 /** The leader is asked again after this time, since the placement may have changed. */
 const FOLLOWER_MS = 300_000;
@@ -49,6 +50,8 @@ export class Fetcher {
   readonly #sessions = new Map<string, FetchSession>();
   /** The partitions that may have records or an error. */
   readonly #ready = new Set<PartitionState>();
+  /** Where the consumer left partitions, by `nameOf`, since the offsets that an application commits name no topic id. */
+  readonly #former = new Map<string, { topicId: string; position: bigint }>();
 
   constructor(cluster: Cluster, coordinator: Coordinator | undefined, settings: FetcherSettings) {
     this.#cluster = cluster;
@@ -62,10 +65,27 @@ export class Fetcher {
   }
 
   remove(state: PartitionState): void {
+    this.#remember(state);
     state.seek('none');
     this.states.delete(nameOf(state));
     this.#active.delete(state);
     this.#ready.delete(state);
+  }
+
+  /** Throws if the consumer has reached this offset only in a deleted topic of the same name. */
+  checkCommit(name: string, offset: bigint): void {
+    const [state, former] = [this.states.get(name), this.#former.get(name)];
+    if (!state || !former || former.topicId === state.topicId || offset > former.position) return;
+    if (offset <= (typeof state.position === 'bigint' ? state.position : 0n)) return;
+    const cause = `The topic of ${name} was deleted and created again, and offset ${offset} would skip its new records.`;
+    throw new BalsaError('UNKNOWN_TOPIC', `${cause} Discard the offset, or seek to it first.`);
+  }
+
+  #remember(state: PartitionState): void {
+    const { topicId, position } = state;
+    if (typeof position !== 'bigint' || position === 0n) return;
+    this.#former.set(nameOf(state), { topicId, position });
+    if (this.#former.size > MAX_FORMER_POSITIONS) this.#former.delete(this.#former.keys().next().value!);
   }
 
   /** Tells the brokers to drop the sessions. They also evict unused ones, so failures do not matter. */
@@ -96,6 +116,7 @@ export class Fetcher {
     const fetches = new Map<FetchSession, PartitionState[]>();
     const buffered = new Set<FetchSession>();
     for (const state of this.#active) {
+      if (state.nextTopicId !== undefined) this.#remember(state);
       state.enterRecreatedTopic();
       if (state.position === 'committed' && !this.#coordinator) state.position = state.fallback;
       if (state.busy || state.error) continue;

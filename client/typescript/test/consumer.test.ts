@@ -172,6 +172,9 @@ for (const mode of ['assign', 'subscribe'] as const) {
     await fixture.admin.createTopic(fixture.topic);
     await fixture.write(numbered(5, 'new'));
     assert.deepEqual(await read(consumer, 5), numbered(5, 'new'));
+    consumer.seek(fixture.first, 1n);
+    await assert.rejects(consumer.commit([{ ...fixture.first, offset: 3n }]), /created again/);
+    await consumer.commit([{ ...fixture.first, offset: 1n }]);
   });
 }
 

@@ -17,6 +17,7 @@ final class Assignment {
     private final Map<TopicPartition, AssignedPartition> partitions = new LinkedHashMap<>();
     private final Set<AssignedPartition> active = new LinkedHashSet<>();
     private final Map<String, Integer> partitionsPerTopic = new LinkedHashMap<>();
+    private final FormerPositions former = new FormerPositions();
     private long changes;
 
     void add(AssignedPartition partition) {
@@ -32,6 +33,7 @@ final class Assignment {
     AssignedPartition remove(TopicPartition partition) {
         AssignedPartition removed = partitions.remove(partition);
         if (removed != null) {
+            former.remember(removed);
             removed.seek(0);
             removed.onActivity(() -> {});
             active.remove(removed);
@@ -39,6 +41,10 @@ final class Assignment {
             changes++;
         }
         return removed;
+    }
+
+    FormerPositions former() {
+        return former;
     }
 
     void moveToEnd(AssignedPartition partition) {

@@ -91,7 +91,7 @@ final class Committer implements ConsumerEventLoop.Task {
         if (offsets.isEmpty()) {
             commit.setResult(null);
         } else {
-            BalsaException rejection = identity.rejection();
+            BalsaException rejection = rejection(offsets);
             if (rejection != null) {
                 recordResult(commit, rejection);
             } else if (pending.size() >= MAX_PENDING) {
@@ -187,6 +187,17 @@ final class Committer implements ConsumerEventLoop.Task {
                 0,
                 commit.isRetried() ? Retry.UNTIL_DEADLINE : Retry.NEVER,
                 outcome -> onResponse(commit, outcome));
+    }
+
+    private @Nullable BalsaException rejection(Map<TopicPartition, OffsetAndMetadata> offsets) {
+        BalsaException rejection = identity.rejection();
+        for (var entry : offsets.entrySet()) {
+            AssignedPartition assigned = assignment.find(entry.getKey());
+            if (rejection == null && assigned != null) {
+                rejection = assignment.former().check(assigned, entry.getValue().offset());
+            }
+        }
+        return rejection;
     }
 
     private OffsetCommit toProto(TopicPartition partition, OffsetAndMetadata offset) {

@@ -70,6 +70,7 @@ final class Positions {
         long position = partition.position();
         OffsetQuery query = partition.pendingQuery();
         cancelLookup(partition);
+        assignment.former().remember(partition);
         partition.bindTopic(current);
         if (query != null) {
             partition.seek(query);

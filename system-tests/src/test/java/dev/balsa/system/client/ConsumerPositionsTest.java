@@ -11,7 +11,9 @@ import dev.balsa.client.TopicPartition;
 import dev.balsa.client.UnknownTopicOrPartitionException;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.consumer.BalsaConsumer;
+import dev.balsa.client.consumer.CommitFailedException;
 import dev.balsa.client.consumer.Consumer;
+import dev.balsa.client.consumer.OffsetAndMetadata;
 import dev.balsa.client.consumer.OffsetAndTimestamp;
 import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.ProducerRecord;
@@ -166,6 +168,11 @@ class ConsumerPositionsTest {
             List<String> written = fill(partition, "new", 25);
             assertThrows(UnknownTopicOrPartitionException.class, consumer::commitSync);
             expect(consumer, written);
+            consumer.seek(partition, 2);
+            Map<TopicPartition, OffsetAndMetadata> old = Map.of(partition, new OffsetAndMetadata(10));
+            assertThrows(CommitFailedException.class, () -> consumer.commitSync(old));
+            consumer.seek(partition, 10);
+            consumer.commitSync(old);
         }
     }
 
