@@ -36,6 +36,7 @@ class BrokerLayersTest {
             List.of("grpc"),
             List.of("bootstrap"),
             List.of("peer"),
+            List.of("backup"),
             List.of("api"),
             List.of("cluster"),
             List.of("partition", "coordinator", "controller"),

@@ -15,6 +15,7 @@ import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.FeatureRange;
@@ -112,6 +113,7 @@ final class CommandEvaluator {
             case ReportReplicas report -> ReassignmentControl.complete(image, report);
             case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level(), FeatureRange.SUPPORTED);
             case ControllerCommand.ChangeSecurity change -> SecurityControl.decide(image, change.request());
+            case ControllerCommand.ChangeBackups change -> changeBackups(image, change);
             case FenceDirectories fence -> fence(image, fence.directories());
             case ControllerCommand.CutPartitions cut ->
                 new CommandDecision(
@@ -127,6 +129,22 @@ final class CommandEvaluator {
                         MoveScheduler.advance(image, live, advance.metadataMembers()),
                         new CommandResult.ClusterChanged());
         };
+    }
+
+    private CommandDecision changeBackups(MetadataImage before, ControllerCommand.ChangeBackups command)
+            throws FailureException {
+        List<MetadataRecord> records = new ArrayList<>();
+        MetadataImage image = before;
+        for (ControllerCommand other : command.before()) {
+            List<MetadataRecord> added = evaluate(image, other).records();
+            records.addAll(added);
+            image = new ImageBuilder(image).applyAll(added).image();
+        }
+        BackupState state = command.change().apply(image);
+        if (!state.equals(image.backups())) {
+            records.add(new MetadataRecord.BackupsChanged(state));
+        }
+        return new CommandDecision(records, new CommandResult.ClusterChanged());
     }
 
     private static CommandDecision fence(MetadataImage image, List<ReplicaId> directories) {

@@ -1,6 +1,7 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -152,6 +153,20 @@ public sealed interface ControllerCommand {
      * @param metadataMembers ids of the brokers that are in the configuration of the metadata group
      */
     record AdvanceMoves(Set<Integer> metadataMembers) implements ControllerCommand {}
+
+    /** Computes the next state from the metadata after all earlier commands. Runs on the event loop. */
+    @FunctionalInterface
+    interface BackupChange {
+        /** @throws FailureException the error to reject the command with */
+        BackupState apply(MetadataImage image) throws FailureException;
+    }
+
+    /** Executes other commands and then changes the state of backups, atomically. */
+    record ChangeBackups(BackupChange change, List<ControllerCommand> before) implements ControllerCommand {
+        public ChangeBackups(BackupChange change) {
+            this(change, List.of());
+        }
+    }
 
     record ChangeSecurity(SecurityRequest request) implements ControllerCommand {}
 

@@ -59,6 +59,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     private static final int FEATURE_LEVEL = 1;
     private static final int FENCED = 2;
     private static final int MEMBERSHIP = 3;
+    private static final int BACKUPS = 4;
 
     /** Key prefix of replica tasks. */
     private static final byte TASKS = 1;
@@ -94,6 +95,11 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
             rows.write(
                     StateKeys.row(GROUP, CLUSTER, FENCED),
                     MetadataRecordCodec.encode(new DirectoriesFenced(List.copyOf(after.fenced()))));
+        }
+        if (!before.backups().equals(after.backups())) {
+            rows.write(
+                    StateKeys.row(GROUP, CLUSTER, BACKUPS),
+                    MetadataRecordCodec.encode(new MetadataRecord.BackupsChanged(after.backups())));
         }
         if (!before.membership().equals(after.membership())) {
             rows.write(
@@ -232,6 +238,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 cluster.featureLevel(),
                 cluster.fenced(),
                 cluster.membership(),
+                cluster.backups(),
                 cluster.security(),
                 cluster.dynamicConfigs());
     }

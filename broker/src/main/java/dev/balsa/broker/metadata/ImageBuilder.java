@@ -48,6 +48,7 @@ public final class ImageBuilder {
     private int featureLevel;
     private SortedSet<ReplicaId> fenced;
     private ClusterMembership membership;
+    private BackupState backups;
     private SecurityImage security;
     private NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> configs;
 
@@ -66,6 +67,7 @@ public final class ImageBuilder {
         this.featureLevel = base.featureLevel();
         this.fenced = base.fenced();
         this.membership = base.membership();
+        this.backups = base.backups();
         this.security = base.security();
         this.configs = base.dynamicConfigs();
     }
@@ -100,6 +102,7 @@ public final class ImageBuilder {
             case MetadataRecord.PartitionCut cut -> applyCut(cut);
             case MetadataRecord.RestoreFinished finished -> applyRestoreFinished(finished.topicId());
             case MetadataRecord.MembershipChanged changed -> membership = changed.membership();
+            case MetadataRecord.BackupsChanged changed -> backups = changed.state();
             case MetadataRecord.BrokerUnregistered gone -> applyUnregistration(gone.brokerId());
             case MetadataRecord.ReplicationFactorChanged changed -> applyReplicationFactor(changed);
             case MetadataRecord.SecurityChanged changed -> applySecurity(changed);
@@ -124,6 +127,7 @@ public final class ImageBuilder {
                 featureLevel,
                 fenced,
                 membership,
+                backups,
                 security,
                 configs);
     }

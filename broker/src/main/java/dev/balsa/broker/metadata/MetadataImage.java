@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param featureLevel the cluster's {@link FeatureLevel}
  * @param fenced data directories that a recovery declared lost
  * @param membership the operator's goals
+ * @param backups backup and restore jobs
  * @param security users, ACLs and quotas
  * @param dynamicConfigs the run-time options of the brokers and groups that have any
  */
@@ -42,6 +43,7 @@ public record MetadataImage(
         int featureLevel,
         SortedSet<ReplicaId> fenced,
         ClusterMembership membership,
+        BackupState backups,
         SecurityImage security,
         NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> dynamicConfigs) {
     /** Ids start at 1: group 0 is the metadata group, and producer id 0 would match an unset field. */
@@ -57,6 +59,7 @@ public record MetadataImage(
             FeatureLevel.UNSET,
             Collections.emptySortedSet(),
             ClusterMembership.INITIAL,
+            BackupState.INITIAL,
             SecurityImage.EMPTY,
             Collections.emptyNavigableMap());
 

@@ -108,6 +108,14 @@ public sealed interface MetadataRecord {
     /** Replaces the operator's goals. */
     record MembershipChanged(ClusterMembership membership) implements MetadataRecord {}
 
+    /** Replaces the state of backups and restores. */
+    record BackupsChanged(BackupState state) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.OBJECT_STORAGE;
+        }
+    }
+
     /** Removes a broker that has no replicas. */
     record BrokerUnregistered(int brokerId) implements MetadataRecord {}
 

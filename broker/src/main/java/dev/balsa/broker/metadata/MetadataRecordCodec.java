@@ -83,6 +83,7 @@ public final class MetadataRecordCodec {
             case DIRECTORIES_FENCED ->
                 new DirectoriesFenced(replicas(message.getDirectoriesFenced().getDirectoriesList()));
             case MEMBERSHIP_CHANGED -> new MetadataRecord.MembershipChanged(membership(message.getMembershipChanged()));
+            case BACKUPS_CHANGED -> new MetadataRecord.BackupsChanged(BackupState.of(message.getBackupsChanged()));
             case BROKER_UNREGISTERED ->
                 new MetadataRecord.BrokerUnregistered(
                         message.getBrokerUnregistered().getBrokerId());
@@ -153,6 +154,8 @@ public final class MetadataRecordCodec {
             }
             case MetadataRecord.MembershipChanged changed ->
                 message.setVersion(4).setMembershipChanged(toMessage(changed.membership()));
+            case MetadataRecord.BackupsChanged changed ->
+                message.setVersion(8).setBackupsChanged(changed.state().toMessage());
             case MetadataRecord.BrokerUnregistered gone ->
                 message.setVersion(4).getBrokerUnregisteredBuilder().setBrokerId(gone.brokerId());
             case MetadataRecord.ReplicationFactorChanged changed ->
