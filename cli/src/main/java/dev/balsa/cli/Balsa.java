@@ -3,6 +3,7 @@ package dev.balsa.cli;
 import dev.balsa.cli.access.AclCommand;
 import dev.balsa.cli.access.QuotaCommand;
 import dev.balsa.cli.access.UserCommand;
+import dev.balsa.cli.backup.BackupCommand;
 import dev.balsa.cli.certificate.CertificateCommand;
 import dev.balsa.cli.cluster.ClusterCommand;
 import dev.balsa.cli.config.ConfigCommand;
@@ -46,6 +47,7 @@ import picocli.CommandLine.HelpCommand;
             ConsumeCommand.class,
             SearchCommand.class,
             ClusterCommand.class,
+            BackupCommand.class,
             ConfigCommand.class,
             BrokerCommand.class,
             ControllerCommand.class,

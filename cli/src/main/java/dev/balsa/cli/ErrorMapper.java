@@ -50,6 +50,8 @@ public final class ErrorMapper {
     private static int exitCode(ErrorReason reason) {
         return switch (reason) {
             case TOPIC_EXISTS,
+                    BACKUP_IN_PROGRESS,
+                    CLUSTER_NOT_EMPTY,
                     TOO_FEW_BROKERS,
                     QUORUM_AT_RISK,
                     WRONG_CLUSTER,
@@ -66,8 +68,13 @@ public final class ErrorMapper {
                     INVALID_TRANSACTIONAL_ID,
                     INVALID_TRANSACTION_TIMEOUT,
                     INVALID_REQUEST -> ExitCode.USAGE;
-            case NO_LEADER, NOT_LEADER, QUORUM_LOST, COMMIT_TIMEOUT, SHUTTING_DOWN, LEADERSHIP_LOST ->
-                ExitCode.UNAVAILABLE;
+            case NO_LEADER,
+                    NOT_LEADER,
+                    QUORUM_LOST,
+                    COMMIT_TIMEOUT,
+                    SHUTTING_DOWN,
+                    LEADERSHIP_LOST,
+                    OBJECT_STORE_UNAVAILABLE -> ExitCode.UNAVAILABLE;
             default -> reason.code() == ErrorReason.Code.NOT_FOUND ? ExitCode.NOT_FOUND : ExitCode.FAILED;
         };
     }
@@ -101,6 +108,14 @@ public final class ErrorMapper {
             case RECORD_TOO_LARGE -> "smaller records, or a higher topic option max.message.bytes";
             case UNSUPPORTED_VERSION ->
                 "again after upgrading every broker and raising the level with balsa cluster features";
+            case OBJECT_STORE_NOT_CONFIGURED ->
+                "the same object.store.url on every node, with an existing bucket and valid credentials";
+            case OBJECT_STORE_UNAVAILABLE -> "again once the brokers can reach the object store";
+            case OBJECT_CORRUPT ->
+                "put the object back from a copy of the store, or use a backup that passes balsa backup verify";
+            case BACKUP_NOT_FOUND -> "balsa backup list";
+            case BACKUP_IN_PROGRESS -> "balsa backup status --wait, and then again";
+            case CLUSTER_NOT_EMPTY -> "a new cluster, or --topic TOPIC --as NEW_NAME to restore one topic";
             case WRONG_CLUSTER -> "another --bootstrap";
             case CREDENTIALS_MISSING -> "--cert FILE, --user NAME, --token-file FILE or --profile FILE";
             case CREDENTIALS_INVALID, TOO_MANY_FAILED_LOGINS -> "again with the correct credentials";

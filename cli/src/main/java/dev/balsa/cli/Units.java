@@ -4,6 +4,7 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
@@ -86,6 +87,19 @@ public final class Units {
      */
     public static long bytes(String text) {
         return SIZE.parse(text.matches("[0-9]+") ? text + "B" : text);
+    }
+
+    /** Prints a size rounded for display, such as {@code 1.5 GiB}. */
+    public static String printBytes(long bytes) {
+        int power = (63 - Long.numberOfLeadingZeros(bytes)) / 10;
+        return bytes < 1_024
+                ? bytes + " B"
+                : String.format(Locale.ROOT, "%.1f %ciB", bytes / Math.pow(1_024, power), "KMGTPE".charAt(power - 1));
+    }
+
+    /** Prints a positive duration exactly, such as {@code 6h}. */
+    public static String printMs(long ms) {
+        return TIME.print(ms).orElse(ms + "ms");
     }
 
     /** Replaces units in the values of options with the plain numbers that brokers and Kafka's tools expect. */

@@ -37,6 +37,13 @@ class JsonTest {
     /** Commands print these records as they are, so renaming a component would break scripts. */
     @ParameterizedTest
     @CsvSource({
+        "BackupDescription, backupId clusterId cutTimeMs scheduled topicCount partitionCount sizeBytes uploadedBytes"
+                + " commitHoldMs",
+        "BackupJob, jobId kind state backupId startTimeMs phase doneBytes totalBytes donePartitions totalPartitions"
+                + " error",
+        "BackupListing, backups problems",
+        "BackupStatus, storeUrl intervalMs keep latest jobs",
+        "BackupVerification, backupId checkedObjects checkedBytes totalBytes problems",
         "BrokerDescription, id endpoint peerEndpoint incarnation alive controllerVoter lastContactMs leaders replicas disk"
                 + " corruptRanges repairedRanges rack state limits",
         "BrokerDescription$Limit, name unit used max rejections level remedy",
@@ -58,6 +65,7 @@ class JsonTest {
         "GroupListing, name state members coordinator protocolType",
         "MembershipDescription, controllers controllerVoters drained decommissioning down rebalancing"
                 + " replicationFactors throttleBytesPerSecond moves remainingMoves",
+        "ObjectProblem, key problem",
         "PartitionDescription, partition leader leaderEpoch replicas targetReplicas",
         "ReplicationDescription$Replica, broker state matchIndex lagEntries lastContactMs",
         "TopicDescription, name topicId replicationFactor configs defaultConfigs partitions warnings",

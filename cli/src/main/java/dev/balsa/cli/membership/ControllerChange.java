@@ -2,6 +2,7 @@ package dev.balsa.cli.membership;
 
 import dev.balsa.cli.Json;
 import dev.balsa.cli.Terminal;
+import dev.balsa.cli.Waiting;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.MembershipDescription;
 import java.util.List;
@@ -13,7 +14,7 @@ import picocli.CommandLine.Mixin;
 final class ControllerChange {
 
     @Mixin
-    private Waiting waiting = new Waiting();
+    private Waiting waiting = new Waiting(MembershipView.STATUS_COMMAND);
 
     void await(BalsaAdmin admin, Terminal terminal) {
         BooleanSupplier isComplete = () -> {

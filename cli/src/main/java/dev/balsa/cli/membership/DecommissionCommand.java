@@ -3,6 +3,7 @@ package dev.balsa.cli.membership;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Waiting;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package dev.balsa.cli.membership;
 
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.Json;
+import dev.balsa.cli.Waiting;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.BrokerDescription;
 import dev.balsa.client.admin.ClusterDescription;
@@ -25,7 +26,7 @@ final class DrainCommand extends AdminCommand {
     private static final long FORCED_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     @Mixin
-    private Waiting waiting = new Waiting();
+    private Waiting waiting = new Waiting(MembershipView.STATUS_COMMAND);
 
     @Parameters(paramLabel = "BROKER", description = "Broker id.")
     private int broker;

@@ -9,6 +9,8 @@ import java.util.stream.Collectors;
 
 /** Prints membership goals and moves. */
 final class MembershipView {
+    static final String STATUS_COMMAND = "balsa cluster rebalance --status";
+
     private MembershipView() {}
 
     static void showStatus(MembershipDescription status, Terminal terminal) {

@@ -4,6 +4,7 @@ import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
 import dev.balsa.cli.Units;
+import dev.balsa.cli.Waiting;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.MembershipDescription;
 import dev.balsa.client.admin.MoveOptions;
@@ -18,7 +19,7 @@ import picocli.CommandLine.Option;
 public final class Moves {
 
     @Mixin
-    private Waiting waiting = new Waiting();
+    private Waiting waiting = new Waiting(MembershipView.STATUS_COMMAND);
 
     @Option(names = "--dry-run", description = "Print the planned moves and change nothing.")
     private boolean dryRun;

@@ -4,6 +4,7 @@ import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Units;
+import dev.balsa.cli.Waiting;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;

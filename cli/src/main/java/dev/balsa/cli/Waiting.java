@@ -1,9 +1,5 @@
-package dev.balsa.cli.membership;
+package dev.balsa.cli;
 
-import dev.balsa.cli.CommandFailure;
-import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Terminal;
-import dev.balsa.cli.Units;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -13,9 +9,9 @@ import picocli.CommandLine.Option;
 /**
  * The options that control waiting for the cluster to reach a goal. An interrupted command leaves the goal in force.
  */
-final class Waiting {
+public final class Waiting {
 
-    static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    public static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -31,14 +27,21 @@ final class Waiting {
             description = "Maximum time to wait; the change continues after a timeout (default: no limit).")
     private int timeoutSeconds;
 
+    private final String statusCommand;
+
+    /** @param statusCommand shows the progress to a user who has stopped waiting */
+    public Waiting(String statusCommand) {
+        this.statusCommand = statusCommand;
+    }
+
     /**
      * Polls until the goal is reached, and prints the progress every few seconds.
      *
      * @return false if the user chose not to wait
      */
-    boolean until(BooleanSupplier isReached, Supplier<String> progress, Terminal terminal) {
+    public boolean until(BooleanSupplier isReached, Supplier<String> progress, Terminal terminal) {
         if (noWait) {
-            terminal.progress("accepted; balsa cluster rebalance --status shows the progress");
+            terminal.progress("accepted; " + statusCommand + " shows the progress");
             return false;
         }
         long startNanos = System.nanoTime();
@@ -48,7 +51,7 @@ final class Waiting {
                 throw new CommandFailure(
                         ExitCode.UNAVAILABLE,
                         "not complete after " + timeoutSeconds + " s, and continuing: " + progress.get(),
-                        "balsa cluster rebalance --status, and balsa cluster health");
+                        statusCommand + ", and balsa cluster health");
             }
             if (System.nanoTime() - reportedNanos >= REPORT_NANOS) {
                 reportedNanos = System.nanoTime();

@@ -1,0 +1,17 @@
+package dev.balsa.cli.backup;
+
+import picocli.CommandLine.Command;
+
+@Command(
+        name = "backup",
+        description = "Takes, checks and restores backups while the cluster runs.",
+        subcommands = {
+            CreateCommand.class,
+            ListCommand.class,
+            StatusCommand.class,
+            ScheduleCommand.class,
+            VerifyCommand.class,
+            RestoreCommand.class,
+            DeleteCommand.class
+        })
+public final class BackupCommand {}
