@@ -7,6 +7,7 @@ import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.metadata.TransactionParticipant;
 import dev.balsa.broker.partition.common.PartitionLeadership;
 import dev.balsa.broker.partition.common.PartitionSettings;
+import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.partition.compaction.CompactionTrigger;
 import dev.balsa.broker.partition.compaction.ReplicaCompaction;
 import dev.balsa.broker.partition.fetch.CommitWaiter;
@@ -183,6 +184,11 @@ public final class PartitionReplica implements TransactionParticipant {
     /** The topic's current options for writes. */
     public ProducePolicy producePolicy() {
         return dependencies.producePolicies().apply(group.id());
+    }
+
+    /** May be stale. */
+    public TieringStatus tiering() {
+        return TieringStatus.NONE;
     }
 
     public ReplicaView view() {

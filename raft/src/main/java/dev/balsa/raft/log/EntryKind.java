@@ -11,7 +11,8 @@ public enum EntryKind {
     ROLL(4),
     LOG_START(5),
     MARKER(6),
-    COMPACT(7);
+    COMPACT(7),
+    TIERED(8);
 
     private final int code;
 
@@ -33,6 +34,7 @@ public enum EntryKind {
             case 5 -> LOG_START;
             case 6 -> MARKER;
             case 7 -> COMPACT;
+            case 8 -> TIERED;
             default -> throw new IllegalArgumentException("unknown entry kind " + code);
         };
     }

@@ -253,6 +253,8 @@ public final class ProducePath {
             gate.onCommitted(marker.producerId(), entry.index());
         } else if (entry.kind() == EntryKind.COMPACT) {
             producers.applyCompaction(entry);
+        } else if (entry.kind() == EntryKind.TIERED) {
+            producers.applyTiered(entry);
         } else if (entry.kind() == EntryKind.LOG_START) {
             producers.applyLogStart(entry.index(), appendTimeMs, ControlPayload.logStart(entry));
         } else {

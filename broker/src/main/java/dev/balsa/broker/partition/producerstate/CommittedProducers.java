@@ -2,6 +2,7 @@ package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.log.entry.EntryFrame;
+import dev.balsa.log.entry.TieredPayload;
 import dev.balsa.raft.log.Entry;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,6 +26,8 @@ public final class CommittedProducers {
     private long lastAppendTimeMs;
     private CompactionState compaction = CompactionState.NONE;
     private boolean isCompactionChanged;
+    private RemoteSegments remote = RemoteSegments.NONE;
+    private RemoteSegments savedRemote = RemoteSegments.NONE;
 
     /** @param store reads a saved row by its {@linkplain ProducerRow#key key} */
     public CommittedProducers(
@@ -44,6 +47,8 @@ public final class CommittedProducers {
     private void load(ProducerStateStore.Saved saved) {
         appliedIndex = saved.appliedIndex();
         compaction = saved.compaction();
+        remote = saved.remote();
+        savedRemote = remote;
         rows.restore(saved);
         lastAppendTimeMs = saved.producers().stream()
                 .max(Comparator.comparingLong(ProducerState::index))
@@ -97,11 +102,12 @@ public final class CommittedProducers {
                 .<ProducerRow>flatMap(part -> part)
                 .forEach(row -> byKey.put(row.key(), row));
         return ProducerStateStore.Saved.of(
-                appliedIndex,
-                byKey.values(),
-                rows.hasEvicted() ? Math.max(1, rows.count() - byKey.size()) : 0,
-                transactions.aborted().all(),
-                compaction);
+                        appliedIndex,
+                        byKey.values(),
+                        rows.hasEvicted() ? Math.max(1, rows.count() - byKey.size()) : 0,
+                        transactions.aborted().all(),
+                        compaction)
+                .withRemote(remote);
     }
 
     /** Applies an entry without a producer id, which only advances the index and time. */
@@ -124,6 +130,19 @@ public final class CommittedProducers {
         if (isNew(index)) {
             advance(index, appendTimeMs);
             transactions.aborted().dropBefore(logStartOffset);
+            remote = remote.startingAt(logStartOffset);
+        }
+    }
+
+    public RemoteSegments remote() {
+        return remote;
+    }
+
+    /** Applies a TIERED entry. */
+    public void applyTiered(Entry entry) {
+        if (isNew(entry.index())) {
+            advance(entry.index(), EntryFrame.appendTimeMs(entry));
+            remote = remote.after(TieredPayload.decode(entry));
         }
     }
 
@@ -136,6 +155,8 @@ public final class CommittedProducers {
         if (isNew(entry.index())) {
             advance(entry.index(), EntryFrame.appendTimeMs(entry));
             compaction = compaction.after(entry);
+            // Leaders compact only untiered logs, which tells a replica that has lost its state what precedes its log.
+            remote = RemoteSegments.NONE;
         }
     }
 
@@ -144,6 +165,7 @@ public final class CommittedProducers {
         if (endOffset > compaction.compactedOffset()) {
             compaction = new CompactionState(compaction.boundaryOffset(), compaction.tombstoneOffset(), endOffset);
             isCompactionChanged = true;
+            remote = RemoteSegments.NONE;
             transactions.aborted().dropBefore(endOffset);
         }
     }
@@ -203,8 +225,15 @@ public final class CommittedProducers {
     /** Returns and clears the changes since the previous call. */
     ProducerStateStore.Change takeChange() {
         isCompactionChanged = false;
+        RemoteSegments remoteBefore = savedRemote;
+        savedRemote = remote;
         return new ProducerStateStore.Change(
-                appliedIndex, rows.takeChanges(), transactions.aborted().takeChanges(), compaction);
+                appliedIndex,
+                rows.takeChanges(),
+                transactions.aborted().takeChanges(),
+                compaction,
+                remoteBefore,
+                remote);
     }
 
     private boolean isNew(long index) {

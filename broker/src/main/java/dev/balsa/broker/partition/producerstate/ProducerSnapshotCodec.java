@@ -3,6 +3,7 @@ package dev.balsa.broker.partition.producerstate;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
 import dev.balsa.broker.replication.store.PieceStream;
 import dev.balsa.broker.replication.store.SnapshotSource;
+import dev.balsa.log.RemoteSegment;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -23,12 +24,14 @@ import org.jspecify.annotations.Nullable;
  * CRC32C u32 of all preceding bytes. A list is a count u32, and per element a length u32 and its bytes. Version 1 has a
  * list of {@link ProducerState}. Version 2 adds lists of {@link TransactionState} and {@link AbortedChunk}; it is
  * written only if they have elements. Version 3 adds a list of one {@link CompactionState}; it is written only for a
- * compacted partition.
+ * compacted partition. Version 4 adds lists of {@link RemoteSegment} and of the offsets of one {@link RemoteSegments};
+ * it is written only for a tiered partition.
  */
 final class ProducerSnapshotCodec {
     private static final int WITHOUT_TRANSACTIONS = 1;
     private static final int WITHOUT_COMPACTION = 2;
-    private static final int VERSION = 3;
+    private static final int WITHOUT_TIERING = 3;
+    private static final int VERSION = 4;
 
     /** Returns encoded elements one by one, and null at the end. */
     @FunctionalInterface
@@ -70,15 +73,22 @@ final class ProducerSnapshotCodec {
         boolean hasTransactions =
                 !state.aborted().isEmpty() || transactions.open().next() != null;
         int version = state.compaction().isCompacted()
-                ? VERSION
+                ? WITHOUT_TIERING
                 : hasTransactions ? WITHOUT_COMPACTION : WITHOUT_TRANSACTIONS;
+        if (!state.remote().isEmpty()) {
+            version = VERSION;
+        }
         Queue<Elements> lists = new ArrayDeque<>(List.of(producers));
         if (version >= WITHOUT_COMPACTION) {
             lists.add(transactions);
             lists.add(Elements.of(state.aborted(), AbortedChunk::encode));
         }
-        if (version == VERSION) {
+        if (version >= WITHOUT_TIERING) {
             lists.add(Elements.of(List.of(state.compaction()), CompactionState::encode));
+        }
+        if (version == VERSION) {
+            lists.add(Elements.of(state.remote().segments(), RemoteSegment::encode));
+            lists.add(Elements.of(List.of(state.remote()), RemoteSegments::encodeOffsets));
         }
         return new Encoder(
                 ByteBuffer.allocate(4 + 8)
@@ -157,19 +167,29 @@ final class ProducerSnapshotCodec {
                 list(in, bytes -> rows.visit(TransactionState.decode(bytes)));
                 list(in, bytes -> aborted.add(AbortedChunk.decode(bytes)));
             }
-            if (version == VERSION) {
+            if (version >= WITHOUT_TIERING) {
                 list(in, bytes -> compaction.add(CompactionState.decode(bytes)));
             } else {
                 compaction.add(CompactionState.NONE);
             }
+            RemoteSegments remote = version == VERSION ? remote(in) : RemoteSegments.NONE;
             int checksum = (int) crc.getValue();
             if (in.readInt() != checksum || in.read() >= 0 || appliedIndex < 0 || compaction.size() != 1) {
                 throw new IOException("the producer snapshot is corrupt");
             }
-            return Saved.of(appliedIndex, List.of(), 0, aborted, compaction.getFirst());
+            return Saved.of(appliedIndex, List.of(), 0, aborted, compaction.getFirst())
+                    .withRemote(remote);
         } catch (EOFException | IllegalArgumentException e) {
             throw new IOException("the producer snapshot is corrupt: " + e, e);
         }
+    }
+
+    private static RemoteSegments remote(DataInputStream in) throws IOException {
+        List<RemoteSegment> segments = new ArrayList<>();
+        List<byte[]> offsets = new ArrayList<>();
+        list(in, bytes -> segments.add(RemoteSegment.decode(bytes)));
+        list(in, offsets::add);
+        return RemoteSegments.decode(segments, offsets.size() == 1 ? offsets.getFirst() : new byte[0]);
     }
 
     private static void list(DataInputStream in, Visitor<byte[]> visitor) throws IOException {

@@ -103,6 +103,7 @@ public interface ProducerStateStore {
             List<TransactionState> transactions,
             List<AbortedChunk> aborted,
             CompactionState compaction,
+            RemoteSegments remote,
             long evictedRows) {
         public static final Saved NONE = new Saved(0, List.of());
 
@@ -110,6 +111,17 @@ public interface ProducerStateStore {
             producers = List.copyOf(producers);
             transactions = List.copyOf(transactions);
             aborted = List.copyOf(aborted);
+        }
+
+        /** The state of a partition without remote segments. */
+        public Saved(
+                long appliedIndex,
+                List<ProducerState> producers,
+                List<TransactionState> transactions,
+                List<AbortedChunk> aborted,
+                CompactionState compaction,
+                long evictedRows) {
+            this(appliedIndex, producers, transactions, aborted, compaction, RemoteSegments.NONE, evictedRows);
         }
 
         /** The state of a partition that was never compacted. */
@@ -138,6 +150,10 @@ public interface ProducerStateStore {
             return new Saved(appliedIndex, producers, transactions, aborted, compaction, evictedRows);
         }
 
+        public Saved withRemote(RemoteSegments segments) {
+            return new Saved(appliedIndex, producers, transactions, aborted, compaction, segments, evictedRows);
+        }
+
         List<ProducerRow> rows() {
             return Stream.<ProducerRow>concat(producers.stream(), transactions.stream())
                     .toList();
@@ -150,7 +166,13 @@ public interface ProducerStateStore {
 
         /** Returns the change that creates this state from nothing. */
         public Change asChange() {
-            return new Change(appliedIndex, RowChanges.of(rows()), RowChanges.of(aborted), compaction);
+            return new Change(
+                    appliedIndex,
+                    RowChanges.of(rows()),
+                    RowChanges.of(aborted),
+                    compaction,
+                    RemoteSegments.NONE,
+                    remote);
         }
     }
 
@@ -158,10 +180,13 @@ public interface ProducerStateStore {
      * @param appliedIndex the last entry reflected in the change
      * @param rows keyed by {@link ProducerRow#key}
      * @param aborted keyed by {@link AbortedChunk#key}
+     * @param remoteBefore as saved before this change, so that only the difference is written
      */
     record Change(
             long appliedIndex,
             RowChanges<ProducerRow> rows,
             RowChanges<AbortedChunk> aborted,
-            CompactionState compaction) {}
+            CompactionState compaction,
+            RemoteSegments remoteBefore,
+            RemoteSegments remote) {}
 }

@@ -41,6 +41,7 @@ public final class StateTruncation {
                         .toList(),
                 aborted(state.aborted(), endOffset),
                 compaction(state.compaction(), endOffset),
+                state.remote().truncatedTo(endOffset),
                 state.evictedRows());
     }
 

@@ -12,6 +12,7 @@ import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.replication.store.StateStore.Family;
+import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryId;
@@ -52,6 +53,8 @@ public final class StoredProducers implements ProducerStateStore {
     private static final byte TRANSACTION = 5;
     private static final byte ABORTED = 6;
     private static final byte COMPACTION = 7;
+    private static final byte REMOTE_SEGMENT = 8;
+    private static final byte REMOTE_OFFSETS = 9;
 
     /** Most partitions have fewer rows, and then never read the store on their event loop. */
     private static final int LOADED_ROWS = 16;
@@ -116,7 +119,8 @@ public final class StoredProducers implements ProducerStateStore {
                 }
             }
         }
-        return Saved.of(rest.appliedIndex(), loaded, evicted, rest.aborted(), rest.compaction());
+        return Saved.of(rest.appliedIndex(), loaded, evicted, rest.aborted(), rest.compaction())
+                .withRemote(rest.remote());
     }
 
     private Saved readWithoutRows(RaftGroupId group) throws IOException {
@@ -128,11 +132,25 @@ public final class StoredProducers implements ProducerStateStore {
                 (_, value) -> aborted.add(decode(group, value, AbortedChunk::decode)));
         byte[] compaction = store.get(Family.PRODUCERS, StateKeys.row(group, COMPACTION, 0));
         return Saved.of(
-                appliedIndex,
-                List.of(),
-                0,
-                aborted,
-                compaction == null ? CompactionState.NONE : decode(group, compaction, CompactionState::decode));
+                        appliedIndex,
+                        List.of(),
+                        0,
+                        aborted,
+                        compaction == null ? CompactionState.NONE : decode(group, compaction, CompactionState::decode))
+                .withRemote(readRemote(group));
+    }
+
+    private RemoteSegments readRemote(RaftGroupId group) throws IOException {
+        byte[] offsets = store.get(Family.PRODUCERS, StateKeys.row(group, REMOTE_OFFSETS, 0));
+        if (offsets == null) {
+            return RemoteSegments.NONE;
+        }
+        List<RemoteSegment> segments = new ArrayList<>();
+        store.scan(
+                Family.PRODUCERS,
+                StateKeys.table(group, REMOTE_SEGMENT),
+                (_, value) -> segments.add(decode(group, value, RemoteSegment::decode)));
+        return decode(group, offsets, bytes -> RemoteSegments.decode(segments, bytes));
     }
 
     @Override
@@ -274,7 +292,27 @@ public final class StoredProducers implements ProducerStateStore {
                     StateKeys.row(group, COMPACTION, 0),
                     change.compaction().encode());
         }
+        if (!change.remote().equals(change.remoteBefore())) {
+            addRemote(batch, group, change);
+        }
         return batch.put(Family.PRODUCERS, StateKeys.applied(group), StateKeys.value(change.appliedIndex()));
+    }
+
+    private static void addRemote(StateBatch batch, RaftGroupId group, Change change) {
+        RowChanges<RemoteSegment> segments = change.remote().changesSince(change.remoteBefore());
+        for (long nextOffset : segments.removed()) {
+            batch.delete(Family.PRODUCERS, StateKeys.row(group, REMOTE_SEGMENT, nextOffset));
+        }
+        for (RemoteSegment segment : segments.written()) {
+            batch.put(
+                    Family.PRODUCERS,
+                    StateKeys.row(group, REMOTE_SEGMENT, segment.extent().nextOffset()),
+                    segment.encode());
+        }
+        batch.put(
+                Family.PRODUCERS,
+                StateKeys.row(group, REMOTE_OFFSETS, 0),
+                change.remote().encodeOffsets());
     }
 
     @Override
@@ -354,7 +392,7 @@ public final class StoredProducers implements ProducerStateStore {
     /** Removes the applied index first and writes it last, so that a partly written state is never loaded. */
     private void restore(RaftGroupId group, SnapshotSource snapshot) throws IOException {
         BatchWriter rows = new BatchWriter(store);
-        clear(rows.batch(), group, PRODUCER, TRANSACTION, ABORTED, COMPACTION)
+        clear(rows.batch(), group, PRODUCER, TRANSACTION, ABORTED, COMPACTION, REMOTE_SEGMENT, REMOTE_OFFSETS)
                 .delete(Family.PRODUCERS, StateKeys.applied(group));
         Saved rest = ProducerSnapshotCodec.decode(
                 snapshot, row -> rows.put(Family.PRODUCERS, key(group, row.key()), row.encode()));
@@ -380,7 +418,7 @@ public final class StoredProducers implements ProducerStateStore {
     }
 
     private void writeReplacement(RaftGroupId group, Saved state, List<Long> removedKeys) throws IOException {
-        StateBatch batch = clear(new StateBatch(), group, ABORTED, COMPACTION);
+        StateBatch batch = clear(new StateBatch(), group, ABORTED, COMPACTION, REMOTE_SEGMENT, REMOTE_OFFSETS);
         if (state.evictedRows() == 0) {
             clear(batch, group, PRODUCER, TRANSACTION);
         }

@@ -1,0 +1,19 @@
+package dev.balsa.broker.partition.common;
+
+/**
+ * The tiered storage of one replica. Only a leader reports a lag.
+ *
+ * @param localStartOffset replicas may delete their segments before it, according to committed entries
+ * @param uploadLagBytes the size of the closed segments that await their upload
+ * @param uploadLagMs how long the oldest of them has waited for this leader
+ * @param error why segments are not being uploaded or deleted locally; empty if nothing is wrong
+ */
+public record TieringStatus(
+        int remoteSegments,
+        long remoteBytes,
+        long localStartOffset,
+        long uploadLagBytes,
+        long uploadLagMs,
+        String error) {
+    public static final TieringStatus NONE = new TieringStatus(0, 0, 0, 0, 0, "");
+}

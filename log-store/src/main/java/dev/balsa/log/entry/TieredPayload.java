@@ -1,0 +1,70 @@
+package dev.balsa.log.entry;
+
+import dev.balsa.log.RemoteSegment;
+import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.EntryKind;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** The payload of a TIERED entry: a type byte and the components, big-endian. */
+public sealed interface TieredPayload {
+    byte[] encode();
+
+    /**
+     * A segment is in the object store.
+     *
+     * @param logStartOffset as of the preceding entry
+     */
+    record Uploaded(long logStartOffset, RemoteSegment segment) implements TieredPayload {
+        private static final byte TYPE = 1;
+        private static final int BYTES = Long.BYTES + RemoteSegment.ENCODED_BYTES;
+
+        @Override
+        public byte[] encode() {
+            return ByteBuffer.allocate(1 + BYTES)
+                    .put(TYPE)
+                    .putLong(logStartOffset)
+                    .put(segment.encode())
+                    .array();
+        }
+    }
+
+    /** Replicas may delete their copies of the remote segments before an offset. */
+    record Released(long localStartOffset) implements TieredPayload {
+        private static final byte TYPE = 2;
+
+        @Override
+        public byte[] encode() {
+            return ByteBuffer.allocate(1 + Long.BYTES)
+                    .put(TYPE)
+                    .putLong(localStartOffset)
+                    .array();
+        }
+    }
+
+    /** The partition forgets its remote segments. */
+    record Disabled() implements TieredPayload {
+        private static final byte TYPE = 3;
+
+        @Override
+        public byte[] encode() {
+            return new byte[] {TYPE};
+        }
+    }
+
+    /** Returns null for another kind of entry, and for a malformed payload, which every replica ignores alike. */
+    static @Nullable TieredPayload decode(Entry entry) {
+        ByteBuffer in = EntryFrame.payload(entry);
+        byte type = entry.kind() == EntryKind.TIERED && in.hasRemaining() ? in.get() : 0;
+        if (type == Uploaded.TYPE && in.remaining() == Uploaded.BYTES) {
+            long logStartOffset = in.getLong();
+            byte[] segment = new byte[in.remaining()];
+            in.get(segment);
+            return new Uploaded(logStartOffset, RemoteSegment.decode(segment));
+        }
+        if (type == Released.TYPE && in.remaining() == Long.BYTES) {
+            return new Released(in.getLong());
+        }
+        return type == Disabled.TYPE && !in.hasRemaining() ? new Disabled() : null;
+    }
+}
