@@ -299,6 +299,36 @@ public final class BrokerKeys {
             ConfigType.number(0, 120_000),
             "1000",
             "Time that in-flight calls get to finish at shutdown, after which remaining streams are cancelled.");
+    public static final ConfigKey<String> OBJECT_STORE_URL = key(
+            "object.store.url",
+            ConfigType.ofText("file:/PATH, s3://BUCKET or s3://BUCKET/PREFIX, or empty", StoreUrls::store),
+            "",
+            "The store for backups and tiered topics. Set the same store on every node. The directory or bucket must exist. S3 credentials come from the AWS SDK's default chain, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
+    public static final ConfigKey<String> OBJECT_STORE_S3_ENDPOINT = key(
+            "object.store.s3.endpoint",
+            ConfigType.ofText("an HTTP or HTTPS URL, or empty", StoreUrls::endpoint),
+            "",
+            "Address of an S3-compatible server. Defaults to Amazon S3.");
+    public static final ConfigKey<String> OBJECT_STORE_S3_REGION = key(
+            "object.store.s3.region",
+            ConfigType.text(64),
+            "",
+            "Region of the bucket. Defaults to AWS_REGION, then to us-east-1 with object.store.s3.endpoint, and otherwise to the region of the AWS profile or instance.");
+    public static final ConfigKey<Optional<Boolean>> OBJECT_STORE_S3_PATH_STYLE = key(
+            "object.store.s3.path.style",
+            ConfigType.optional(ConfigType.flag()),
+            "",
+            "Names the bucket in the path of a request instead of its host. Defaults to true if object.store.s3.endpoint is set.");
+    public static final ConfigKey<Integer> OBJECT_STORE_TIMEOUT_MS = key(
+            "object.store.timeout.ms",
+            ConfigType.number(100, 3_600_000),
+            "30000",
+            "A request to the object store fails after this long without progress. A download, a copy and the end of an upload get this time once more per 32 MiB.");
+    public static final ConfigKey<Integer> OBJECT_STORE_GC_INTERVAL_MS = key(
+            "object.store.gc.interval.ms",
+            ConfigType.number(100, 86_400_000),
+            "300000",
+            "Interval at which the active controller deletes the objects that no topic or backup needs.");
     public static final ConfigKey<Boolean> AUTHORIZATION_ENABLE = key(
             "authorization.enable",
             ConfigType.flag(),

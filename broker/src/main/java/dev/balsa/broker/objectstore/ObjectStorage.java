@@ -30,10 +30,14 @@ public interface ObjectStorage {
     /** The keys of this cluster's objects. */
     ObjectKeys keys();
 
+    default ObjectStoreStats stats() {
+        return ObjectStoreStats.NONE;
+    }
+
     /**
      * Runs a task. The future completes on any thread, and fails with the task's exception. It fails with {@link
-     * dev.balsa.log.io.ObjectStoreException} also if there is no usable store, the queue is full, or a call of the store
-     * times out. After a timeout the task may still be running, but its further calls of the store fail.
+     * dev.balsa.log.io.ObjectStoreException} also if there is no usable store, the queue is full, or a call of the
+     * store times out. After a timeout the task may still be running, but its further calls of the store fail.
      */
     <T extends @Nullable Object> CompletableFuture<T> submit(Pool pool, Task<T> task);
 }

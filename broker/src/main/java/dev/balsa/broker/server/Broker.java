@@ -64,7 +64,15 @@ public final class Broker implements AutoCloseable {
             BrokerStorage storage = membership.storage();
             BrokerThreads threads = BrokerThreads.start(faults.dependencies().platform(), resources);
             context = new BrokerContext(
-                    settings, faults, storage, membership.clock(), threads, node.network(), fatal, resources);
+                    settings,
+                    faults,
+                    storage,
+                    membership.clock(),
+                    threads,
+                    node.network(),
+                    ObjectStores.open(settings.config(), faults.dependencies(), storage, threads, resources),
+                    fatal,
+                    resources);
             metadata = new MetadataPublisher(storage.loaded());
             replication = new Replication(context, metadata, node.prober(), membership.detector());
             machines = new StateMachines(context, metadata, replication);

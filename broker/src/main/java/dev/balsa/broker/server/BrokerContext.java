@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.config.ControllerVoter;
+import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.EndpointChannels;
 import dev.balsa.broker.replication.time.MajorityClock;
@@ -24,6 +25,7 @@ record BrokerContext(
         MajorityClock clusterClock,
         BrokerThreads threads,
         BrokerNetwork network,
+        ObjectStorage objects,
         FatalErrors fatal,
         ResourceStack resources) {
     BrokerDependencies dependencies() {

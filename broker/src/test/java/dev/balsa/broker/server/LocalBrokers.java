@@ -8,6 +8,7 @@ import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.config.PortBlock;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.NioFileIo;
+import dev.balsa.log.io.ObjectStore;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
@@ -23,6 +24,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -40,6 +42,7 @@ public final class LocalBrokers implements AutoCloseable {
     private final List<Integer> controllers;
     private final PortBlock ports = PortBlock.reserve();
     private volatile long heapBytes = Runtime.getRuntime().maxMemory();
+    private volatile Optional<ObjectStore> objectStore = Optional.empty();
     private final Map<String, String> overrides = new TreeMap<>();
     private final Map<Integer, Duration> clockErrors = new ConcurrentHashMap<>();
     private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
@@ -178,7 +181,7 @@ public final class LocalBrokers implements AutoCloseable {
                         system.seeds(),
                         files,
                         system.ids(),
-                        withHeap(system.platform(), heapBytes)),
+                        customize(system.platform(), heapBytes, objectStore)),
                 reason -> fatal.add("broker " + id + ": " + reason));
         running.put(id, node);
         return node;
@@ -189,10 +192,20 @@ public final class LocalBrokers implements AutoCloseable {
         heapBytes = bytes;
     }
 
-    private static BrokerPlatform withHeap(BrokerPlatform platform, long bytes) {
+    /** Gives brokers that start later this store, in place of {@code object.store.url}. */
+    public LocalBrokers objectStore(ObjectStore store) {
+        objectStore = Optional.of(store);
+        return this;
+    }
+
+    private static BrokerPlatform customize(BrokerPlatform platform, long bytes, Optional<ObjectStore> store) {
         InvocationHandler handler = (_, method, arguments) -> {
             try {
-                return method.getName().equals("heapBytes") ? bytes : method.invoke(platform, arguments);
+                return switch (method.getName()) {
+                    case "heapBytes" -> bytes;
+                    case "objectStore" -> store;
+                    default -> method.invoke(platform, arguments);
+                };
             } catch (InvocationTargetException e) {
                 throw e.getCause();
             }

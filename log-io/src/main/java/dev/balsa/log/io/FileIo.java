@@ -37,10 +37,18 @@ public interface FileIo {
 
     boolean exists(Path path) throws IOException;
 
+    /** Follows symbolic links; false also if the path cannot be examined. */
+    boolean isDirectory(Path path);
+
     /** Names in a directory, sorted; empty if it does not exist. */
     List<String> list(Path directory) throws IOException;
 
     void createDirectories(Path directory) throws IOException;
+
+    /** Creates a directory for this user only, unless it exists. Its parent must exist. */
+    default void createPrivateDirectory(Path directory) throws IOException {
+        createDirectories(directory);
+    }
 
     /** Atomically replaces {@code to}. */
     void rename(Path from, Path to) throws IOException;

@@ -31,6 +31,11 @@ public abstract class ForwardingFileIo implements FileIo {
     }
 
     @Override
+    public boolean isDirectory(Path path) {
+        return disk.isDirectory(path);
+    }
+
+    @Override
     public boolean exists(Path path) throws IOException {
         return disk.exists(path);
     }
@@ -43,6 +48,11 @@ public abstract class ForwardingFileIo implements FileIo {
     @Override
     public void createDirectories(Path directory) throws IOException {
         disk.createDirectories(directory);
+    }
+
+    @Override
+    public void createPrivateDirectory(Path directory) throws IOException {
+        disk.createPrivateDirectory(directory);
     }
 
     @Override

@@ -3,15 +3,22 @@ package dev.balsa.log.io;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.regex.Pattern;
 
 /**
  * A store of immutable objects, such as an S3 bucket. Keys are relative paths of ASCII letters, digits and {@code ._-}.
- * Thread-safe. Every method blocks, and reports a fault of the store as {@link ObjectStoreException}. A write or deletion
- * that has failed may still take effect, at any later time.
+ * Thread-safe. Every method blocks, and reports a fault of the store as {@link ObjectStoreException}. A write or
+ * deletion that has failed may still take effect, at any later time.
  */
 public interface ObjectStore extends AutoCloseable {
+    int PAGE_OBJECTS = 1_000;
+
+    /** No element of a key starts with a dot. */
+    Pattern KEY = Pattern.compile("[\\w-][\\w.-]*+(?:/[\\w-][\\w.-]*+)*+");
+
     /** The content of an upload, which the store may read several times. */
     interface Content {
         InputStream open() throws IOException;
@@ -56,4 +63,21 @@ public interface ObjectStore extends AutoCloseable {
 
     @Override
     default void close() {}
+
+    static boolean isKey(String key) {
+        return key.length() <= 1_024 && KEY.matcher(key).matches();
+    }
+
+    /** @throws IllegalArgumentException if the key is invalid */
+    static String requireKey(String key) {
+        if (!isKey(key)) {
+            throw new IllegalArgumentException("'" + key + "' is not the key of an object");
+        }
+        return key;
+    }
+
+    /** The time for a step that handles this many bytes without visible progress: one more timeout per 32 MiB. */
+    static Duration timeoutFor(long bytes, Duration timeout) {
+        return timeout.multipliedBy(1 + bytes / (32 << 20));
+    }
 }

@@ -28,6 +28,10 @@ public final class ObjectStoreException extends IOException {
         this.kind = kind;
     }
 
+    public static ObjectStoreException notFound(String key) {
+        return new ObjectStoreException(Kind.NOT_FOUND, "the object " + key + " is missing from the object store");
+    }
+
     public Kind kind() {
         return kind;
     }

@@ -62,6 +62,11 @@ public final class ReadOnlyFileIo implements FileIo {
     }
 
     @Override
+    public boolean isDirectory(Path path) {
+        return delegate.isDirectory(path);
+    }
+
+    @Override
     public boolean exists(Path path) {
         return delegate.exists(path);
     }

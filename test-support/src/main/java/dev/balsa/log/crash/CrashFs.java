@@ -239,6 +239,11 @@ public final class CrashFs implements FileIo {
     }
 
     @Override
+    public synchronized boolean isDirectory(Path path) {
+        return requirePower().find(path) instanceof CrashDirectory;
+    }
+
+    @Override
     public synchronized List<String> list(Path directory) {
         return requirePower().find(directory) instanceof CrashDirectory found
                 ? List.copyOf(found.live.keySet())
