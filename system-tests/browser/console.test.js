@@ -129,6 +129,7 @@ test('a new cluster shows empty states', async () => {
   for (const [hash, text] of [
     ['groups', 'No consumer groups'],
     ['transactions', 'No transactional ids'],
+    ['backups', 'No backups yet'],
     ['topic?name=absent', 'There is no topic'],
   ]) {
     await open(hash);
@@ -311,6 +312,34 @@ test('the key chooses the partition', async () => {
   // Kafka's murmur2 hash of this key is -790332482.
   await see('Wrote offset 0 of partition 6');
   await see('foobar', region('Records'));
+});
+
+test('a tiered topic shows what is in the object store', async () => {
+  const configs = { 'remote.storage.enable': 'true', 'segment.bytes': '1048576' };
+  await call('TopicService/CreateTopic', { name: 'archive', partitions: 1, configs });
+  for (let i = 0; i < 4; i++) await produce({ value: Buffer.alloc(600_000) }, 'archive');
+  await open('topic?name=archive&tab=partitions');
+  await see(/Remote size[1-9]/, region('Summary'));
+  await see('Local start', region('1 partition'));
+  await screenshot('tiered');
+  await call('TopicService/DeleteTopic', { name: 'archive' });
+});
+
+test('a backup is taken and listed, and a running one shows its progress', async () => {
+  await open('backups');
+  await click('Back up now');
+  await see('Complete', region('Recent jobs'));
+  await see('This one', region('1 backup'));
+  await see(/ ago$/, region('Summary'));
+
+  const status = await call('BackupService/GetBackupStatus', {});
+  const running = { state: 'BACKUP_JOB_STATE_RUNNING', phase: 'uploading', doneBytes: '100', totalBytes: '400' };
+  status.jobs.unshift({ ...status.jobs[0], ...running, error: 'the store does not respond' });
+  await page.route('**/GetBackupStatus', (route) => route.fulfill({ json: status }));
+  await see('Uploading, 100 B of 400 B; retrying: the store does not respond');
+  assert.ok(await page.getByRole('button', { name: 'Back up now' }).isDisabled());
+  await screenshot('backups');
+  await page.unrouteAll();
 });
 
 test('a search finds one record among five million, and links to it', async () => {

@@ -34,3 +34,19 @@ tests:
       - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
         eval_time: 40m
         exp_samples: [{labels: '{alertname="BalsaFrequentElections",job="flapping"}', value: 1}]
+
+  - name: a backup is overdue by the view of the active controller, also across a failover
+    interval: 1m
+    input_series:
+      - {series: 'balsa_backup_overdue{job="late",instance="a"}', values: 1x10}
+      - {series: 'balsa_backup_overdue{job="late",instance="b"}', values: 1x10}
+      - {series: 'balsa_controller_active{job="late",instance="a"}', values: 1x7 0x2}
+      - {series: 'balsa_controller_active{job="late",instance="b"}', values: 0x7 1x2}
+      - {series: 'balsa_backup_overdue{job="cut-off",instance="a"}', values: 1x10}
+      - {series: 'balsa_backup_overdue{job="cut-off",instance="b"}', values: 0x10}
+      - {series: 'balsa_controller_active{job="cut-off",instance="a"}', values: 0x10}
+      - {series: 'balsa_controller_active{job="cut-off",instance="b"}', values: 1x10}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="BalsaBackupOverdue",job="late"}', value: 1}]

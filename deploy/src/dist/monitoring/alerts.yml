@@ -161,6 +161,46 @@ groups:
           summary: '{{ $labels.instance }} cannot compact {{ $value }} replicas, which keep growing.'
           description: 'Run `balsa cluster health` for the cause.'
 
+      - alert: BalsaObjectStoreUnavailable
+        expr: balsa_object_store_unavailable == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot use the object store, so uploads, remote reads and backups fail.'
+          description: 'Run `balsa cluster health` for the cause. See docs/guides/tiered-storage.md#when-the-store-fails.'
+
+      - alert: BalsaUploadsLagging
+        expr: balsa_tiered_upload_lag_seconds > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A segment on {{ $labels.instance }} has awaited its upload for {{ $value | humanizeDuration }}.'
+          description: 'Run `balsa cluster health`. The local disks fill until uploads catch up. See docs/guides/tiered-storage.md#when-the-store-fails.'
+
+      - alert: BalsaCorruptObjects
+        expr: balsa_tiered_corrupt_replicas > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} replicas on {{ $labels.instance }} cannot read an object that is missing or corrupt.'
+          description: 'Run `balsa cluster health`, which names the object. See docs/guides/tiered-storage.md#when-the-store-fails.'
+
+      - alert: BalsaBackupFailed
+        expr: max by (job) (balsa_backup_failed) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The last backup of {{ $labels.job }} has failed.'
+          description: 'Run `balsa backup status` for the cause. See docs/guides/backup.md#monitor-backups.'
+
+      - alert: BalsaBackupOverdue
+        expr: max by (job) (balsa_backup_overdue and on (job, instance) balsa_controller_active == 1) == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} has completed no backup for two intervals of its schedule.'
+          description: 'Run `balsa backup status` for the cause. See docs/guides/backup.md#monitor-backups.'
+
       - alert: BalsaClockSkew
         expr: abs(balsa_clock_skew_seconds) > 10
         for: 1m

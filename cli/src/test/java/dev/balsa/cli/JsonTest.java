@@ -68,6 +68,7 @@ class JsonTest {
         "ObjectProblem, key problem",
         "PartitionDescription, partition leader leaderEpoch replicas targetReplicas",
         "ReplicationDescription$Replica, broker state matchIndex lagEntries lastContactMs",
+        "ReplicationDescription$Tiering, localStartOffset localBytes remoteBytes uploadLagBytes",
         "TopicDescription, name topicId replicationFactor configs defaultConfigs partitions warnings",
         "TopicListing, name topicId partitions replicationFactor",
         "TransactionDescription, transactionalId state producerId producerEpoch timeoutMs startedAtMs updatedAtMs"

@@ -1,5 +1,6 @@
 package dev.balsa.broker.metadata;
 
+import dev.balsa.broker.config.TopicOption;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -40,6 +41,10 @@ public record TopicImage(
         List<PartitionImage> updated = new ArrayList<>(partitions);
         updated.add(added);
         return new TopicImage(name, id, replicationFactor, configs, updated);
+    }
+
+    public boolean isTiered() {
+        return Boolean.parseBoolean(configs.get(TopicOption.REMOTE_STORAGE_ENABLE.key()));
     }
 
     public TopicImage withConfigs(SortedMap<String, String> newConfigs) {

@@ -4,6 +4,7 @@ import dev.balsa.broker.cluster.health.BrokerConditions;
 import dev.balsa.broker.cluster.health.BrokerReport;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.proto.internal.v1.GetReportResponse;
 import dev.balsa.raft.RaftGroupId;
@@ -59,6 +60,16 @@ final class ReportMessages {
                 .setVoters(replica.voters())
                 .setSizeBytes(replica.sizeBytes())
                 .setWaiting(replica.waiting());
+        TieringStatus tiering = replica.tiering();
+        if (!tiering.equals(TieringStatus.NONE)) {
+            wire.getTieringBuilder()
+                    .setRemoteSegments(tiering.remoteSegments())
+                    .setRemoteBytes(tiering.remoteBytes())
+                    .setLocalStartOffset(tiering.localStartOffset())
+                    .setUploadLagBytes(tiering.uploadLagBytes())
+                    .setUploadLagMs(tiering.uploadLagMs())
+                    .setError(tiering.error());
+        }
         if (replica.haltReason() != null) {
             wire.setHaltReason(replica.haltReason());
         }
@@ -128,7 +139,18 @@ final class ReportMessages {
                 wire.getWaiting(),
                 wire.hasHaltReason() ? wire.getHaltReason() : null,
                 wire.getProgressList().stream().map(ReportMessages::decode).toList(),
-                wire.hasSizeBytes() ? wire.getSizeBytes() : BrokerReport.UNKNOWN);
+                wire.hasSizeBytes() ? wire.getSizeBytes() : BrokerReport.UNKNOWN,
+                wire.hasTiering() ? decode(wire.getTiering()) : TieringStatus.NONE);
+    }
+
+    private static TieringStatus decode(GetReportResponse.Tiering wire) {
+        return new TieringStatus(
+                wire.getRemoteSegments(),
+                wire.getRemoteBytes(),
+                wire.getLocalStartOffset(),
+                wire.getUploadLagBytes(),
+                wire.getUploadLagMs(),
+                wire.getError());
     }
 
     private static BrokerReport.Progress decode(GetReportResponse.Progress wire) {

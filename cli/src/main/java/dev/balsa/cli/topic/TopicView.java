@@ -10,6 +10,7 @@ import dev.balsa.client.admin.PartitionDescription;
 import dev.balsa.client.admin.ReplicationDescription;
 import dev.balsa.client.admin.TopicDescription;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Prints a topic as a table or as JSON. */
 final class TopicView {
@@ -21,7 +22,8 @@ final class TopicView {
             List<Integer> inSyncReplicas,
             long logStartOffset,
             long highWatermark,
-            List<ReplicationDescription.Replica> progress) {}
+            List<ReplicationDescription.Replica> progress,
+            ReplicationDescription.@Nullable Tiering tiering) {}
 
     private TopicView() {}
 
@@ -44,6 +46,7 @@ final class TopicView {
                         terminal.line("  " + key + "=" + value + " (default)" + Units.comment(key, value)));
         if (replication.size() == topic.partitions().size()) {
             showReplication(topic, replication, terminal);
+            showTiering(replication, terminal);
         } else {
             showAssignment(topic, terminal);
         }
@@ -88,11 +91,35 @@ final class TopicView {
             }
         }
         table.lines().forEach(terminal::line);
-        List<String> details = outOfSync.lines();
+        showUnlessEmpty("replicas that are not in sync:", outOfSync, terminal);
+    }
+
+    private static void showTiering(List<ReplicationDescription> replication, Terminal terminal) {
+        Table table = new Table("PARTITION", "LOCAL START OFFSET", "LOCAL SIZE", "REMOTE SIZE", "TO UPLOAD");
+        for (ReplicationDescription partition : replication) {
+            ReplicationDescription.Tiering tiering = partition.tiering();
+            if (tiering != null) {
+                table.row(
+                        partition.partition(),
+                        known(tiering.localStartOffset()),
+                        size(tiering.localBytes()),
+                        size(tiering.remoteBytes()),
+                        size(tiering.uploadLagBytes()));
+            }
+        }
+        showUnlessEmpty("tiered storage:", table, terminal);
+    }
+
+    private static void showUnlessEmpty(String title, Table table, Terminal terminal) {
+        List<String> details = table.lines();
         if (details.size() > 1) {
-            terminal.line("replicas that are not in sync:");
+            terminal.line(title);
             details.forEach(line -> terminal.line("  " + line));
         }
+    }
+
+    private static String size(long bytes) {
+        return bytes < 0 ? "-" : Units.printBytes(bytes);
     }
 
     private static String known(long value) {
@@ -120,7 +147,8 @@ final class TopicView {
                         partition.inSyncReplicas(),
                         partition.logStartOffset(),
                         partition.highWatermark(),
-                        partition.replicas());
+                        partition.replicas(),
+                        partition.tiering());
                 partitions.set(partition.partition(), Json.object(progress, partitions.get(partition.partition())));
             }
         }

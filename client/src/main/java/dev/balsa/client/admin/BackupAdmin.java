@@ -42,6 +42,7 @@ public final class BackupAdmin {
     }
 
     private BackupJob startBackup(CreateBackupRequest.Builder request) {
+        calls.discoverBrokers();
         request.setRequestId(UUID.randomUUID().toString());
         return job(calls.call(BackupServiceGrpc.getCreateBackupMethod(), request.build())
                 .getJob());
@@ -77,6 +78,7 @@ public final class BackupAdmin {
     }
 
     private BackupJob startRestore(RestoreBackupRequest.Builder request) {
+        calls.discoverBrokers();
         request.setRequestId(UUID.randomUUID().toString());
         return job(calls.call(BackupServiceGrpc.getRestoreBackupMethod(), request.build())
                 .getJob());

@@ -239,6 +239,14 @@ final class BrokerCalls implements AutoCloseable {
         candidates.forEach(this::deprioritize);
     }
 
+    /** Adds all brokers as fallbacks, for work that must outlast the bootstrap servers. */
+    void discoverBrokers() {
+        var brokersOnly = GetMetadataRequest.newBuilder().addTopics("").build();
+        addEndpoints(call(MetadataServiceGrpc.getGetMetadataMethod(), brokersOnly).getBrokersList().stream()
+                .map(broker -> broker.getEndpoint())
+                .toList());
+    }
+
     /** Adds discovered brokers as fallbacks for the bootstrap servers. */
     synchronized void addEndpoints(List<String> more) {
         for (String endpoint : more) {

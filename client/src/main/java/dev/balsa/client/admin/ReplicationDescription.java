@@ -1,6 +1,7 @@
 package dev.balsa.client.admin;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replication state of one partition. Numbers that are not known are -1.
@@ -8,9 +9,26 @@ import java.util.List;
  * @param leader broker id, -1 if the partition is leaderless
  * @param logStartOffset the offset of the oldest record
  * @param highWatermark the offset after the last committed record
+ * @param tiering null unless the topic is tiered or the partition has segments in the object store
  */
 public record ReplicationDescription(
-        int partition, int leader, int leaderEpoch, long logStartOffset, long highWatermark, List<Replica> replicas) {
+        int partition,
+        int leader,
+        int leaderEpoch,
+        long logStartOffset,
+        long highWatermark,
+        List<Replica> replicas,
+        @Nullable Tiering tiering) {
+    /**
+     * The part of a partition that is in the object store.
+     *
+     * @param localStartOffset records before it may exist only in the store
+     * @param localBytes the size of the largest replica on disk
+     * @param remoteBytes the size of the segments in the store, the newest of which are also local
+     * @param uploadLagBytes the size of the closed segments that await their upload
+     */
+    public record Tiering(long localStartOffset, long localBytes, long remoteBytes, long uploadLagBytes) {}
+
     /**
      * The progress of one replica.
      *

@@ -135,7 +135,14 @@ final class ResponseMapper {
                                 replica.getMatchIndex(),
                                 replica.getLagEntries(),
                                 replica.getLastContactMs()))
-                        .toList());
+                        .toList(),
+                partition.hasTiering()
+                        ? new ReplicationDescription.Tiering(
+                                partition.getTiering().getLocalStartOffset(),
+                                partition.getSizeBytes(),
+                                partition.getTiering().getRemoteBytes(),
+                                partition.getTiering().getUploadLagBytes())
+                        : null);
     }
 
     static ReplicaDescription replica(ReplicaStatus replica) {

@@ -48,7 +48,7 @@ export const inputTime = (ms) => dateTime(ms).slice(0, 19).replace(' ', 'T');
 export const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** Removes the name of its type from an enum constant. */
-export const unprefixed = (name) => name.replace(/^[A-Z]+_(STATE|CAUSE)_/, '');
+export const unprefixed = (name) => name.replace(/^[A-Z_]+_(STATE|CAUSE)_/, '');
 
 /** Turns an enum constant into words. */
 export const words = (name) =>

@@ -1,6 +1,7 @@
 import { h, mount, redraw } from './dom.js';
 import { capitalize, clock } from './format.js';
 import { cluster } from './live.js';
+import { backupsPage } from './pages/backups.js';
 import { brokerPage, brokersPage } from './pages/brokers.js';
 import { electionsPage } from './pages/elections.js';
 import { faultsPage } from './pages/faults.js';
@@ -34,6 +35,7 @@ const SECTIONS = [
     pages: { brokers: brokersPage, broker: brokerPage },
     icon: 'M2 2.5h12v4.5H2zM2 9h12v4.5H2zM4.5 4.75h.1M4.5 11.25h.1',
   },
+  { label: 'Backups', pages: { backups: backupsPage }, icon: 'M2 3h12v3H2zM3 6v7.5h10V6M6.5 9h3' },
   { label: 'Elections', pages: { elections: electionsPage }, icon: 'M3.5 14V2.5h9L10.5 6l2 3.5h-9' },
   {
     label: 'Faults',

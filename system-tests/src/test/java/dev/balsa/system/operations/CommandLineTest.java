@@ -77,6 +77,7 @@ class CommandLineTest {
             records();
             positions();
             groupsAndTransactions();
+            backups();
             administration();
             oneBroker();
             membership();
@@ -145,6 +146,20 @@ class CommandLineTest {
                 "group delete g --yes");
         json("produce b --transactional-id x -f " + file("v"));
         all("transaction list", "transaction describe x", "transaction abort x --yes");
+    }
+
+    private void backups() {
+        String id = field(json("backup create"), "backup_id");
+        all("backup list", "backup status --wait", "backup verify " + id);
+        json("backup restore " + id + " --topic a --as c");
+        assertEquals(List.of("c0", "c1", "c2"), offsets("c --from earliest --until-end"));
+        json("topic alter c --config remote.storage.enable=true");
+        contains(text("topic describe c"), "REMOTE SIZE");
+        contains(text("backup schedule --every 6h --keep 3"), "every 6h, keeping 3");
+        all("backup schedule --off", "backup status --wait", "topic delete c --yes");
+        assertEquals(ExitCode.USAGE, run("backup delete " + id).exitCode());
+        json("backup delete " + id + " --yes");
+        assertEquals(ExitCode.NOT_FOUND, run("backup verify " + id).exitCode());
     }
 
     private void administration() throws IOException {

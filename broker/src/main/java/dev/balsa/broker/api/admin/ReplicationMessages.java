@@ -8,6 +8,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.proto.v1.DescribeReplicationResponse;
 import dev.balsa.proto.v1.PartitionReplication;
 import dev.balsa.proto.v1.TopicReplication;
@@ -105,6 +106,17 @@ final class ReplicationMessages {
                     .setLastContactMs(replica.lastContactMs());
         }
         TopicImage topic = image.topic(partition.id().topic());
+        TieringStatus tiering = partition.tiering();
+        if (tiering.remoteSegments() > 0 || (topic != null && topic.isTiered())) {
+            boolean isKnown = partition.highWatermark() != BrokerReport.UNKNOWN;
+            wire.getTieringBuilder()
+                    .setLocalStartOffset(
+                            isKnown
+                                    ? Math.max(tiering.localStartOffset(), partition.logStartOffset())
+                                    : BrokerReport.UNKNOWN)
+                    .setRemoteBytes(isKnown ? tiering.remoteBytes() : BrokerReport.UNKNOWN)
+                    .setUploadLagBytes(partition.hasLeader() ? tiering.uploadLagBytes() : BrokerReport.UNKNOWN);
+        }
         PartitionImage assignment =
                 topic == null ? null : topic.partitions().get(partition.id().partition());
         if (assignment != null && assignment.isReassigning()) {

@@ -3,6 +3,7 @@ package dev.balsa.broker.cluster.health;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.replication.DiskStats;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogDirectory;
@@ -207,6 +208,7 @@ public final class BrokerInspector {
                 status.role() == Role.LEADER && sources.inactiveCoordinator().test(group.id()),
                 group.haltReason(),
                 progress,
-                group.log() instanceof PartitionLog log ? log.sizeBytes() : BrokerReport.UNKNOWN);
+                group.log() instanceof PartitionLog log ? log.sizeBytes() : BrokerReport.UNKNOWN,
+                partition == null ? TieringStatus.NONE : partition.tiering());
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
+import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -75,7 +76,8 @@ public record BrokerReport(
             boolean waiting,
             @Nullable String haltReason,
             List<Progress> progress,
-            long sizeBytes) {}
+            long sizeBytes,
+            TieringStatus tiering) {}
 
     /**
      * A leader's view of one replica.

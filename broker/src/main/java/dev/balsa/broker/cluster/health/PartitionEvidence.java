@@ -6,6 +6,7 @@ import dev.balsa.broker.cluster.health.BrokerReport.Progress;
 import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
 import dev.balsa.broker.cluster.health.PartitionHealth.State;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.log.StoreHealth;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
@@ -18,8 +19,8 @@ import java.util.stream.Stream;
 
 /** Derives the {@link PartitionHealth} of one Raft group from the brokers' reports. */
 final class PartitionEvidence {
-    private static final BrokerReport.Replica NONE =
-            new BrokerReport.Replica(false, 0, UNKNOWN, UNKNOWN, UNKNOWN, false, 0, false, null, List.of(), UNKNOWN);
+    private static final BrokerReport.Replica NONE = new BrokerReport.Replica(
+            false, 0, UNKNOWN, UNKNOWN, UNKNOWN, false, 0, false, null, List.of(), UNKNOWN, TieringStatus.NONE);
     private static final Comparator<BrokerReport.Replica> MOST_RECENT = Comparator.comparingInt(
                     BrokerReport.Replica::term)
             .thenComparing(BrokerReport.Replica::leader)
@@ -143,6 +144,7 @@ final class PartitionEvidence {
                 newest.term(),
                 newest.logStartOffset(),
                 newest.highWatermark(),
+                newest.tiering(),
                 Stream.concat(assigned.stream(), voters)
                         .distinct()
                         .map(this::replica)

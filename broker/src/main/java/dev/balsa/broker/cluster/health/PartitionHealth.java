@@ -2,6 +2,7 @@ package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.controller.QuorumSurvey;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.OptionalInt;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param leaderId the reachable leader that is in contact with a majority of the voters
  * @param availability whether it serves requests, and if not, why
  * @param term the highest term among the reachable replicas
+ * @param tiering at the leader, or else at the most complete reachable replica
  * @param replicas the assigned replicas in order of preference, then voters that are being removed
  */
 public record PartitionHealth(
@@ -24,6 +26,7 @@ public record PartitionHealth(
         int term,
         long logStartOffset,
         long highWatermark,
+        TieringStatus tiering,
         List<Replica> replicas) {
     /** Whether a partition serves requests. Each cause of an outage has a different remedy. */
     public enum Availability {

@@ -10,6 +10,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.TopicReplication;
 import dev.balsa.raft.RaftGroupId;
@@ -34,7 +35,14 @@ class ReplicationMessagesTest {
             image.apply(new MetadataRecord.TopicCreated("t" + topic, topicId, 1, new TreeMap<>()));
             for (int i = 0; i < 100; i++) {
                 partitions.add(new PartitionHealth(
-                        new PartitionId("t" + topic, i), -1, PartitionHealth.Availability.ELECTING, 1, 0, 0, replicas));
+                        new PartitionId("t" + topic, i),
+                        -1,
+                        PartitionHealth.Availability.ELECTING,
+                        1,
+                        0,
+                        0,
+                        TieringStatus.NONE,
+                        replicas));
                 image.apply(new MetadataRecord.PartitionCreated(
                         topicId, new PartitionImage(i, new RaftGroupId(partitions.size()), List.of(id))));
             }

@@ -11,6 +11,7 @@ import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
@@ -62,7 +63,8 @@ class ClusterEvidenceTest {
     }
 
     private static BrokerReport.Replica follower(int term, long commitIndex, @Nullable String haltReason) {
-        return new BrokerReport.Replica(false, term, commitIndex, 0, 7, true, 3, false, haltReason, List.of(), 0);
+        return new BrokerReport.Replica(
+                false, term, commitIndex, 0, 7, true, 3, false, haltReason, List.of(), 0, TieringStatus.NONE);
     }
 
     private void addBroker(ReplicaId id) {
@@ -108,7 +110,8 @@ class ClusterEvidenceTest {
     }
 
     private static BrokerReport.Replica leader(boolean waiting, Progress... progress) {
-        return new BrokerReport.Replica(true, 2, 10, 0, 7, true, 3, waiting, null, List.of(progress), 0);
+        return new BrokerReport.Replica(
+                true, 2, 10, 0, 7, true, 3, waiting, null, List.of(progress), 0, TieringStatus.NONE);
     }
 
     private ClusterEvidence evidence(Map<RaftGroupId, PartitionEvidence> earlier) {
@@ -266,7 +269,10 @@ class ClusterEvidenceTest {
             addBroker(new ReplicaId(broker, new UUID(9, broker)));
             report(broker)
                     .replicas()
-                    .put(GROUP, new BrokerReport.Replica(false, 0, 0, 0, 0, false, 0, false, null, List.of(), 0));
+                    .put(
+                            GROUP,
+                            new BrokerReport.Replica(
+                                    false, 0, 0, 0, 0, false, 0, false, null, List.of(), 0, TieringStatus.NONE));
         }
         assertLeaderless(Availability.MAJORITY_GONE);
     }

@@ -2,12 +2,14 @@ package dev.balsa.broker.cluster.health;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.broker.partition.common.TieringStatus;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class LogStartPollerTest {
     private static BrokerReport.Replica oneOfThree(int term, long logStartOffset, boolean isVoter) {
-        return new BrokerReport.Replica(false, term, 100, logStartOffset, 100, isVoter, 3, false, null, List.of(), 0);
+        return new BrokerReport.Replica(
+                false, term, 100, logStartOffset, 100, isVoter, 3, false, null, List.of(), 0, TieringStatus.NONE);
     }
 
     @Test

@@ -33,7 +33,7 @@ function maxLag(partition) {
   return lags.some((lag) => lag < 0) ? null : Math.max(...lags);
 }
 
-export const partitionTable = (pageSize) =>
+export const partitionTable = (pageSize, moreColumns = []) =>
   table(
     [
       { label: 'Partition', class: 'name', cell: partitionLink },
@@ -49,6 +49,7 @@ export const partitionTable = (pageSize) =>
       numberColumn('Log start', ({ logStartOffset }) => logStartOffset),
       numberColumn('High watermark', ({ highWatermark }) => highWatermark),
       numberColumn('Size', ({ sizeBytes }) => sizeBytes, bytes),
+      ...moreColumns,
     ],
     pageSize,
   );

@@ -9,6 +9,7 @@ import { silentBrokers } from '../widgets/health.js';
 import { recordBrowser } from '../widgets/record-browser.js';
 import { recordSearch } from '../widgets/record-search.js';
 import { legend } from '../widgets/replica-map.js';
+import { numberColumn } from '../widgets/table.js';
 import { addPartitionsForm, topicOptions } from '../widgets/topic-options.js';
 import { partitionTable } from './partitions.js';
 
@@ -22,6 +23,23 @@ const records = ({ logStartOffset, highWatermark }) => (highWatermark < 0 ? -1 :
 
 /** Unknown if any of the values is. */
 const sum = (values) => (values.some((value) => value < 0) ? null : values.reduce((a, b) => a + b, 0));
+
+const TIERING_COLUMNS = [
+  numberColumn('Local start', ({ tiering }) => tiering?.localStartOffset),
+  numberColumn('Remote size', ({ tiering }) => tiering?.remoteBytes, bytes),
+];
+
+const isTiered = (partitions) => partitions.some(({ tiering }) => tiering);
+
+function sizes(partitions) {
+  const local = bytes(sum(partitions.map(({ sizeBytes }) => sizeBytes)));
+  if (!isTiered(partitions)) return [['Size', local, 'of one copy']];
+  const total = (field) => bytes(sum(partitions.map(({ tiering }) => tiering?.[field] ?? 0)));
+  return [
+    ['Local size', local, 'of one copy'],
+    ['Remote size', total('remoteBytes'), `${total('uploadLagBytes')} to upload`],
+  ];
+}
 
 export function topicPage(parameters, signal) {
   const name = parameters.get('name') ?? '';
@@ -61,8 +79,8 @@ export function topicPage(parameters, signal) {
       const search = recordSearch(source, parameters, signal);
       return ({ length }) => search(length);
     },
-    Partitions() {
-      const list = partitionTable();
+    Partitions(_, initial) {
+      const list = partitionTable(undefined, isTiered(initial) ? TIERING_COLUMNS : []);
       return (partitions) => card(plural(partitions.length, 'partition'), legend(), list(partitions));
     },
     Consumers() {
@@ -92,7 +110,7 @@ export function topicPage(parameters, signal) {
         figures([
           ['Status', stateBadge(status(partitions))],
           ['Partitions', count(partitions.length), `${plural(replicationFactor, 'replica')} each`],
-          ['Size', bytes(sum(partitions.map(({ sizeBytes }) => sizeBytes))), 'of one copy'],
+          ...sizes(partitions),
           ['Records', count(sum(partitions.map(records)))],
           ['Produced', byteRate(series('producedBytes')?.at(-1))],
           ['Fetched', byteRate(series('fetchedBytes')?.at(-1))],

@@ -5,7 +5,9 @@ const TONES = {
   HEALTHY: 'good',
   STABLE: 'good',
   COMPLETE_COMMIT: 'good',
+  COMPLETE: 'good',
   ONGOING: 'info',
+  RUNNING: 'info',
   RECONCILING: 'warn',
   PREPARE_COMMIT: 'warn',
   PREPARE_ABORT: 'warn',
@@ -13,6 +15,7 @@ const TONES = {
   DRAINED: 'warn',
   DECOMMISSIONING: 'warn',
   LEADERLESS: 'bad',
+  FAILED: 'bad',
 };
 
 export const href = (page, parameters) => `#/${page}${parameters ? `?${new URLSearchParams(parameters)}` : ''}`;
