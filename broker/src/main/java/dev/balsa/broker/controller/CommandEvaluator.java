@@ -67,7 +67,7 @@ final class CommandEvaluator {
      * @throws FailureException if the command is rejected; nothing changes
      */
     CommandDecision evaluate(MetadataImage image, ControllerCommand command) throws FailureException {
-        CommandDecision decision = decide(image, command);
+        CommandDecision decision = TombstoneControl.track(image, decide(image, command));
         if (command instanceof RegisterBroker) {
             decision = withFirstAdministrator(image, decision);
         }
@@ -106,6 +106,7 @@ final class CommandEvaluator {
                                 false,
                                 alter.validateOnly()));
             case ControllerCommand.AlterConfigs alter -> ConfigControl.decide(image, alter);
+            case ControllerCommand.RemoveTombstones remove -> TombstoneControl.remove(remove.topicIds());
             case DeleteTopic delete -> deleteTopic(image, delete.name());
             case AllocateProducerIds allocate -> allocateProducerIds(image, allocate.brokerId());
             case ReassignPartition reassign -> reassignments.reassign(image, reassign);

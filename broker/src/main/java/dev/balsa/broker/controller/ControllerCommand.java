@@ -11,6 +11,7 @@ import dev.balsa.raft.ReplicaId;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 
 /** A request to the controller. Its arguments are not yet validated. */
 public sealed interface ControllerCommand {
@@ -77,6 +78,9 @@ public sealed interface ControllerCommand {
             implements ControllerCommand {}
 
     record DeleteTopic(String name) implements ControllerCommand {}
+
+    /** Forgets deleted topics that have no tiered objects left. */
+    record RemoveTombstones(List<UUID> topicIds) implements ControllerCommand {}
 
     record AllocateProducerIds(int brokerId) implements ControllerCommand {}
 

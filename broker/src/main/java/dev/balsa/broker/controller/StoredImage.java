@@ -53,6 +53,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     private static final byte CLUSTER = 6;
     private static final byte SECURITY = 7;
     private static final byte CONFIGS = 8;
+    private static final byte TIERED_TOPICS = 9;
     private static final int NEXT_GROUP_ID = 1;
     private static final int NEXT_PRODUCER_ID = 2;
     private static final int RECOVERED_PRODUCER_ID = 3;
@@ -105,6 +106,16 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
             rows.write(
                     StateKeys.row(GROUP, CLUSTER, MEMBERSHIP),
                     MetadataRecordCodec.encode(new MetadataRecord.MembershipChanged(after.membership())));
+        }
+        if (!before.tieredTopics().equals(after.tieredTopics())) {
+            before.tieredTopics().stream()
+                    .filter(id -> !after.tieredTopics().contains(id))
+                    .forEach(id -> rows.write(StateKeys.row(GROUP, TIERED_TOPICS, id), null));
+            after.tieredTopics().stream()
+                    .filter(id -> !before.tieredTopics().contains(id))
+                    .forEach(id -> rows.write(
+                            StateKeys.row(GROUP, TIERED_TOPICS, id),
+                            MetadataRecordCodec.encode(new MetadataRecord.TieredTopicChanged(id, false))));
         }
         diffTable(
                 before.brokers(),
@@ -225,6 +236,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 .applyAll(records(rows, CLUSTER))
                 .applyAll(records(rows, SECURITY))
                 .applyAll(records(rows, CONFIGS))
+                .applyAll(records(rows, TIERED_TOPICS))
                 .image();
         return new MetadataImage(
                 version,
@@ -239,6 +251,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 cluster.fenced(),
                 cluster.membership(),
                 cluster.backups(),
+                cluster.tieredTopics(),
                 cluster.security(),
                 cluster.dynamicConfigs());
     }

@@ -17,6 +17,7 @@ import dev.balsa.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -37,6 +38,7 @@ public final class ImageBuilder {
     private boolean brokersCopied;
     private boolean topicsCopied;
     private boolean configsCopied;
+    private boolean tieredCopied;
     private long version;
     private long nextGroupId;
     private long nextProducerId;
@@ -49,6 +51,7 @@ public final class ImageBuilder {
     private SortedSet<ReplicaId> fenced;
     private ClusterMembership membership;
     private BackupState backups;
+    private NavigableSet<UUID> tieredTopics;
     private SecurityImage security;
     private NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> configs;
 
@@ -68,6 +71,7 @@ public final class ImageBuilder {
         this.fenced = base.fenced();
         this.membership = base.membership();
         this.backups = base.backups();
+        this.tieredTopics = base.tieredTopics();
         this.security = base.security();
         this.configs = base.dynamicConfigs();
     }
@@ -103,6 +107,7 @@ public final class ImageBuilder {
             case MetadataRecord.RestoreFinished finished -> applyRestoreFinished(finished.topicId());
             case MetadataRecord.MembershipChanged changed -> membership = changed.membership();
             case MetadataRecord.BackupsChanged changed -> backups = changed.state();
+            case MetadataRecord.TieredTopicChanged changed -> applyTiered(changed);
             case MetadataRecord.BrokerUnregistered gone -> applyUnregistration(gone.brokerId());
             case MetadataRecord.ReplicationFactorChanged changed -> applyReplicationFactor(changed);
             case MetadataRecord.SecurityChanged changed -> applySecurity(changed);
@@ -128,6 +133,7 @@ public final class ImageBuilder {
                 fenced,
                 membership,
                 backups,
+                tieredTopics,
                 security,
                 configs);
     }
@@ -144,6 +150,18 @@ public final class ImageBuilder {
             changedSecurity.remove(change.entry().key());
         } else {
             changedSecurity.put(change.entry().key(), change.entry());
+        }
+    }
+
+    private void applyTiered(MetadataRecord.TieredTopicChanged change) {
+        if (!tieredCopied) {
+            tieredCopied = true;
+            tieredTopics = new TreeSet<>(tieredTopics);
+        }
+        if (change.isRemoved()) {
+            tieredTopics.remove(change.topicId());
+        } else {
+            tieredTopics.add(change.topicId());
         }
     }
 

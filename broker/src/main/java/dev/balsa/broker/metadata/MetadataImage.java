@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.UUID;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param fenced data directories that a recovery declared lost
  * @param membership the operator's goals
  * @param backups backup and restore jobs
+ * @param tieredTopics the ids of topics that may have tiered objects even without {@code remote.storage.enable}. An id
+ *     without a topic is a tombstone, unless a restore is running.
  * @param security users, ACLs and quotas
  * @param dynamicConfigs the run-time options of the brokers and groups that have any
  */
@@ -44,6 +47,7 @@ public record MetadataImage(
         SortedSet<ReplicaId> fenced,
         ClusterMembership membership,
         BackupState backups,
+        NavigableSet<UUID> tieredTopics,
         SecurityImage security,
         NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> dynamicConfigs) {
     /** Ids start at 1: group 0 is the metadata group, and producer id 0 would match an unset field. */
@@ -60,6 +64,7 @@ public record MetadataImage(
             Collections.emptySortedSet(),
             ClusterMembership.INITIAL,
             BackupState.INITIAL,
+            Collections.emptyNavigableSet(),
             SecurityImage.EMPTY,
             Collections.emptyNavigableMap());
 
@@ -70,6 +75,7 @@ public record MetadataImage(
         partitions = Collections.unmodifiableNavigableMap(partitions);
         dynamicConfigs = Collections.unmodifiableNavigableMap(dynamicConfigs);
         fenced = Collections.unmodifiableSortedSet(fenced);
+        tieredTopics = Collections.unmodifiableNavigableSet(tieredTopics);
     }
 
     /** Returns the run-time options of a group, a broker or all brokers. */

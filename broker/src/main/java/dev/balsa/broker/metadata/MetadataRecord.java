@@ -116,6 +116,14 @@ public sealed interface MetadataRecord {
         }
     }
 
+    /** Adds an id to {@link MetadataImage#tieredTopics}, or removes it. */
+    record TieredTopicChanged(UUID topicId, boolean isRemoved) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.OBJECT_STORAGE;
+        }
+    }
+
     /** Removes a broker that has no replicas. */
     record BrokerUnregistered(int brokerId) implements MetadataRecord {}
 

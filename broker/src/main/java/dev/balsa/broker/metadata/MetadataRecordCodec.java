@@ -84,6 +84,12 @@ public final class MetadataRecordCodec {
                 new DirectoriesFenced(replicas(message.getDirectoriesFenced().getDirectoriesList()));
             case MEMBERSHIP_CHANGED -> new MetadataRecord.MembershipChanged(membership(message.getMembershipChanged()));
             case BACKUPS_CHANGED -> new MetadataRecord.BackupsChanged(BackupState.of(message.getBackupsChanged()));
+            case TIERED_TOPIC_CHANGED ->
+                new MetadataRecord.TieredTopicChanged(
+                        new UUID(
+                                message.getTieredTopicChanged().getTopicIdHigh(),
+                                message.getTieredTopicChanged().getTopicIdLow()),
+                        message.getTieredTopicChanged().getRemoved());
             case BROKER_UNREGISTERED ->
                 new MetadataRecord.BrokerUnregistered(
                         message.getBrokerUnregistered().getBrokerId());
@@ -156,6 +162,12 @@ public final class MetadataRecordCodec {
                 message.setVersion(4).setMembershipChanged(toMessage(changed.membership()));
             case MetadataRecord.BackupsChanged changed ->
                 message.setVersion(8).setBackupsChanged(changed.state().toMessage());
+            case MetadataRecord.TieredTopicChanged changed ->
+                message.setVersion(8)
+                        .getTieredTopicChangedBuilder()
+                        .setTopicIdHigh(changed.topicId().getMostSignificantBits())
+                        .setTopicIdLow(changed.topicId().getLeastSignificantBits())
+                        .setRemoved(changed.isRemoved());
             case MetadataRecord.BrokerUnregistered gone ->
                 message.setVersion(4).getBrokerUnregisteredBuilder().setBrokerId(gone.brokerId());
             case MetadataRecord.ReplicationFactorChanged changed ->
