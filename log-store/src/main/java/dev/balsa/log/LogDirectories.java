@@ -3,6 +3,7 @@ package dev.balsa.log;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.replica.ReplicaLog;
 import dev.balsa.log.schedule.BackgroundScheduler;
+import dev.balsa.log.segment.SegmentInspection;
 import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.GroupDescriptor;
@@ -18,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -280,5 +282,10 @@ public final class LogDirectories implements LogStore {
         if (failure != null) {
             throw failure;
         }
+    }
+
+    /** Returns the rows of a segment's index file that is stored elsewhere, or empty if it is corrupt. */
+    public static Optional<List<SegmentIndexRow>> indexRows(byte[] file) {
+        return SegmentInspection.indexRows(file);
     }
 }

@@ -186,6 +186,9 @@ final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             case LATEST -> FetchApi.OffsetKind.LATEST;
             case TIMESTAMP_MS -> FetchApi.OffsetKind.TIMESTAMP;
             case MAX_TIMESTAMP -> FetchApi.OffsetKind.MAX_TIMESTAMP;
+            case EARLIEST_LOCAL -> FetchApi.OffsetKind.EARLIEST_LOCAL;
+            case LATEST_TIERED -> FetchApi.OffsetKind.LATEST_TIERED;
+            case EARLIEST_PENDING_UPLOAD -> FetchApi.OffsetKind.EARLIEST_PENDING_UPLOAD;
             case QUERY_NOT_SET -> FetchApi.OffsetKind.UNSPECIFIED;
         };
         return new FetchApi.OffsetQuery(

@@ -12,6 +12,7 @@ import dev.balsa.broker.partition.compaction.CompactionTrigger;
 import dev.balsa.broker.partition.compaction.ReplicaCompaction;
 import dev.balsa.broker.partition.fetch.CommitWaiter;
 import dev.balsa.broker.partition.fetch.Isolation;
+import dev.balsa.broker.partition.fetch.LogBoundary;
 import dev.balsa.broker.partition.fetch.OffsetBounds;
 import dev.balsa.broker.partition.fetch.ReadPath;
 import dev.balsa.broker.partition.fetch.ReadRequest;
@@ -55,6 +56,7 @@ import dev.balsa.raft.runtime.RaftGroup;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -325,21 +327,50 @@ public final class PartitionReplica implements TransactionParticipant {
         group.execute(() -> reads.bounds(found, failed));
     }
 
-    /** Finds the first record with at least this timestamp. */
+    /**
+     * Finds the first record with at least this timestamp.
+     *
+     * @param onDownload called on any thread whenever the search has to wait for the object store
+     */
     public void offsetForTimestamp(
-            long timestampMs, Isolation isolation, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
-        group.execute(() -> reads.offsetForTimestamp(timestampMs, isolation, found, failed));
+            long timestampMs,
+            Isolation isolation,
+            Consumer<Optional<TimestampMatch>> found,
+            Consumer<Failure> failed,
+            Runnable onDownload) {
+        group.execute(() -> reads.offsetForTimestamp(timestampMs, isolation, found, failed, onDownload));
     }
 
     /** Finds the first record with the largest timestamp. */
     public void offsetOfMaxTimestamp(
-            Isolation isolation, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
-        group.execute(() -> reads.offsetOfMaxTimestamp(isolation, found, failed));
+            Isolation isolation,
+            Consumer<Optional<TimestampMatch>> found,
+            Consumer<Failure> failed,
+            Runnable onDownload) {
+        group.execute(() -> reads.offsetOfMaxTimestamp(isolation, found, failed, onDownload));
     }
 
-    /** Reports the log start offset and its {@linkplain ReadPath#startEpoch leader epoch}. */
-    public void logStart(BiConsumer<Long, Integer> found, Consumer<Failure> failed) {
-        bounds(bounds -> found.accept(bounds.logStartOffset(), reads.startEpoch()), failed);
+    /** Reports an offset and its {@linkplain ReadPath#epochAt leader epoch}, or -1 for both. */
+    public void offsetOf(LogBoundary boundary, BiConsumer<Long, Integer> found, Consumer<Failure> failed) {
+        bounds(
+                _ -> {
+                    long offset = reads.offsetOf(boundary);
+                    found.accept(offset, offset < 0 ? -1 : reads.epochAt(offset));
+                },
+                failed);
+    }
+
+    /** As {@link ReadPath#remoteAppendTimeMs}. */
+    public void remoteAppendTimeMs(long offset, Consumer<OptionalLong> found) {
+        group.execute(() -> found.accept(reads.remoteAppendTimeMs(offset)));
+    }
+
+    /**
+     * Describes a missing or corrupt object that a read in this term has met. Empty once its offset has been read or
+     * deleted.
+     */
+    public String corruptObject() {
+        return reads.corruptObject(view.logStartOffset());
     }
 
     /** As {@link PartitionLog#releaseBefore}. */

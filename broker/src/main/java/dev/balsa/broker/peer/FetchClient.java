@@ -118,6 +118,9 @@ public record FetchClient(String clusterId, BrokerChannels channels) {
             case LATEST -> message.setLatest(true);
             case TIMESTAMP -> message.setTimestampMs(query.timestampMs());
             case MAX_TIMESTAMP -> message.setMaxTimestamp(true);
+            case EARLIEST_LOCAL -> message.setEarliestLocal(true);
+            case LATEST_TIERED -> message.setLatestTiered(true);
+            case EARLIEST_PENDING_UPLOAD -> message.setEarliestPendingUpload(true);
             case UNSPECIFIED -> message;
         };
     }

@@ -32,6 +32,7 @@ import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.fetch.ReadPools;
+import dev.balsa.broker.partition.fetch.RemoteCache;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.ProducerExpiry;
@@ -193,7 +194,14 @@ final class StateMachines {
                 context.clock(),
                 producers,
                 leaderships::observe,
-                new ReadPools(context.threads().coldReads(), context.threads().backlogReads()),
+                new ReadPools(
+                        context.threads().coldReads(),
+                        context.threads().backlogReads(),
+                        new RemoteCache(
+                                context.objects(),
+                                context.dependencies().platform().heapBytes(),
+                                context.clock(),
+                                context.threads()::scheduleUnlessStopped)),
                 reassignments::of,
                 group -> ProducePolicy.of(metadata.image(), group, topicDefaults, replication::batchLimit),
                 retention,

@@ -391,7 +391,8 @@ class RecordPathTest {
                 match -> found.add(match.map(TimestampMatch::offset).orElse(-1L)),
                 failure -> {
                     throw new AssertionError(failure);
-                });
+                },
+                () -> {});
         search.run();
         settle();
         append(encoded(batch(CompressionType.NONE, 5, 100, 900, 300)));

@@ -398,7 +398,8 @@ class LogRetentionTest {
                 match -> result.accept(match.map(TimestampMatch::offset).orElse(-1L)),
                 failure -> {
                     throw new AssertionError(failure);
-                });
+                },
+                () -> {});
         fixture.group.run();
         fixture.runColdReads();
         return result.get();

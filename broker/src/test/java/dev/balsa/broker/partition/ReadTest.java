@@ -361,7 +361,7 @@ class ReadTest {
                 full.clock,
                 ReadPools.of(rejecting));
         full.group.entries().forEach(reads::onCommitted);
-        reads.offsetForTimestamp(0, Isolation.READ_UNCOMMITTED, offset -> {}, failures::add);
+        reads.offsetForTimestamp(0, Isolation.READ_UNCOMMITTED, offset -> {}, failures::add, () -> {});
         assertEquals(ErrorReason.THROTTLED, failures.getFirst().reason());
     }
 
@@ -413,7 +413,8 @@ class ReadTest {
                 match -> result.accept(match.map(TimestampMatch::offset).orElse(-1L)),
                 failure -> {
                     throw new AssertionError(failure);
-                });
+                },
+                () -> {});
         fixture.group.run();
         fixture.runColdReads();
         return result.get();

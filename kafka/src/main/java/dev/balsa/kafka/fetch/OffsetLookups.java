@@ -143,9 +143,16 @@ public final class OffsetLookups {
             if (timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
                 return query(OffsetKind.MAX_TIMESTAMP, 0);
             }
-            // The remaining kinds concern tiered storage.
-            boolean isEarliest = timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP
-                    || timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP;
+            if (timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP) {
+                return query(OffsetKind.EARLIEST_LOCAL, 0);
+            }
+            if (timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP) {
+                return query(OffsetKind.LATEST_TIERED, 0);
+            }
+            if (timestamp == ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP) {
+                return query(OffsetKind.EARLIEST_PENDING_UPLOAD, 0);
+            }
+            boolean isEarliest = timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP;
             return query(OffsetKind.EARLIEST, 0).thenApply(found -> isEarliest ? found : FoundOffset.NONE);
         }
 

@@ -43,7 +43,7 @@ public final class KafkaErrors {
             case INVALID_NAME -> Errors.INVALID_TOPIC_EXCEPTION;
             case TOO_FEW_BROKERS -> Errors.INVALID_REPLICATION_FACTOR;
             case RECORD_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
-            case CORRUPT_BATCH -> Errors.CORRUPT_MESSAGE;
+            case CORRUPT_BATCH, OBJECT_CORRUPT -> Errors.CORRUPT_MESSAGE;
             case OUT_OF_ORDER_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
             case UNKNOWN_PRODUCER -> Errors.UNKNOWN_PRODUCER_ID;
             case PRODUCER_FENCED, TRANSACTION_ABORTED -> Errors.INVALID_PRODUCER_EPOCH;

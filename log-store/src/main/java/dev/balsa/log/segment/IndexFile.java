@@ -29,15 +29,19 @@ record IndexFile(SegmentSummary summary, SparseIndex index) {
     /** Returns null if the file is missing or corrupt; it can be rebuilt. */
     static @Nullable IndexFile read(FileIo io, Path path) throws IOException {
         try {
-            ByteBuffer in = ChecksumEnvelope.open(SmallFile.read(io, path, MAX_BYTES), MAGIC, VERSION);
-            SegmentSummary summary = SegmentSummary.decode(in);
-            if (in.remaining() < 4) {
-                throw new CorruptMetadataException("truncated index file");
-            }
-            int count = in.getInt();
-            return new IndexFile(summary, SparseIndex.decode(in, count));
+            return decode(SmallFile.read(io, path, MAX_BYTES));
         } catch (NoSuchFileException | CorruptMetadataException unusable) {
             return null;
         }
+    }
+
+    static IndexFile decode(ByteBuffer file) throws CorruptMetadataException {
+        ByteBuffer in = ChecksumEnvelope.open(file, MAGIC, VERSION);
+        SegmentSummary summary = SegmentSummary.decode(in);
+        if (in.remaining() < 4) {
+            throw new CorruptMetadataException("truncated index file");
+        }
+        int count = in.getInt();
+        return new IndexFile(summary, SparseIndex.decode(in, count));
     }
 }

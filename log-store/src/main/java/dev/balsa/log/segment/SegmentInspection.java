@@ -1,6 +1,7 @@
 package dev.balsa.log.segment;
 
 import dev.balsa.log.CorruptRange;
+import dev.balsa.log.SegmentIndexRow;
 import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.FileIo;
@@ -11,6 +12,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -210,5 +213,18 @@ public final class SegmentInspection implements AutoCloseable {
     public void close() throws IOException {
         directory.close();
         pool.close();
+    }
+
+    /** Returns the rows of an index file, or empty if it is corrupt. */
+    public static Optional<List<SegmentIndexRow>> indexRows(byte[] file) {
+        try {
+            SparseIndex index = IndexFile.decode(ByteBuffer.wrap(file)).index();
+            return Optional.of(IntStream.range(0, index.count())
+                    .mapToObj(row -> new SegmentIndexRow(
+                            index.offset(row), index.position(row), index.maxTimestampBeforeMs(row)))
+                    .toList());
+        } catch (CorruptMetadataException unusable) {
+            return Optional.empty();
+        }
     }
 }

@@ -10,11 +10,14 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.ReplicaView;
 import dev.balsa.broker.partition.fetch.CommitWaiter;
+import dev.balsa.broker.partition.fetch.RemoteCache;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -23,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One long-polling fetch. It reads the pending partitions. If that yields too few bytes, it waits for commits, and then
  * reads the partitions that have changed. Each step starts the next, so only one thread is active at a time.
+ *
+ * <p>Tiered records never delay others. A fetch that has nothing else waits for their download, even beyond its own
+ * maximum wait, and reports an error if the object store is too slow.
  */
 final class DelayedFetch {
     private final PartitionRouter router;
@@ -42,6 +48,9 @@ final class DelayedFetch {
     private final int maxResponseBytes;
     /** Set if the principal stayed over its quota for half of the timeout. The response is then empty. */
     private boolean isThrottled;
+
+    /** When the partitions that are still waiting for the object store fail; empty if they do not delay the response. */
+    private OptionalLong downloadDeadlineNanos;
 
     DelayedFetch(
             PartitionRouter router,
@@ -64,30 +73,38 @@ final class DelayedFetch {
         long timeoutNanos = context.timeoutNanos(request.timeoutMs());
         long now = clock.nanos();
         this.deadlineNanos = now + timeoutNanos;
+        this.downloadDeadlineNanos = OptionalLong.of(now + Math.min(RemoteCache.MAX_WAIT_NANOS, timeoutNanos * 3 / 4));
         this.waitUntilNanos = now + Math.min(TimeUnit.MILLISECONDS.toNanos(request.maxWaitMs()), timeoutNanos);
     }
 
-    /** Serves a full request, with one result per partition, in order. */
+    /**
+     * Serves a full request, with one result per partition, in order.
+     *
+     * @param isPart it belongs to a {@link ForwardedFetch}, which asks for 0 bytes when other leaders may have records
+     */
     static CompletableFuture<List<Result<FetchedRecords>>> full(
             PartitionRouter router,
             MonotonicClock clock,
             Quotas.Meter meter,
             RequestContext context,
-            FetchApi.Request request) {
+            FetchApi.Request request,
+            boolean isPart) {
         var partitions =
                 new WatchedPartitions(request.isolation(), request.preference().allowsFollower());
         int generation = partitions.update(request.partitions(), List.of());
         CompletableFuture<List<Result<FetchedRecords>>> results = new CompletableFuture<>();
-        var _ = new DelayedFetch(router, clock, meter, context, request, partitions, generation, 0)
-                .start()
-                .whenComplete((response, thrown) -> {
-                    partitions.clear();
-                    if (thrown != null) {
-                        results.completeExceptionally(thrown);
-                    } else if (!results.complete(response.results())) {
-                        response.release();
-                    }
-                });
+        var fetch = new DelayedFetch(router, clock, meter, context, request, partitions, generation, 0);
+        if (isPart && request.minBytes() == 0) {
+            fetch.downloadDeadlineNanos = OptionalLong.empty();
+        }
+        var _ = fetch.start().whenComplete((response, thrown) -> {
+            partitions.clear();
+            if (thrown != null) {
+                results.completeExceptionally(thrown);
+            } else if (!results.complete(response.results())) {
+                response.release();
+            }
+        });
         return results;
     }
 
@@ -177,10 +194,15 @@ final class DelayedFetch {
             return;
         }
         long nowNanos = clock.nanos();
-        long missingBytes = Math.clamp(request.minBytes(), 1, maxResponseBytes) - fetchedBytes;
+        boolean isDownloading = reads.stream().anyMatch(read -> read.download() != null);
+        long untilNanos = isDownloading ? downloadDeadlineNanos.orElse(nowNanos) : waitUntilNanos;
+        long missingBytes = (isDownloading ? 1 : Math.clamp(request.minBytes(), 1, maxResponseBytes)) - fetchedBytes;
+        if (isDownloading && missingBytes > 0 && downloadDeadlineNanos.isPresent() && nowNanos - untilNanos >= 0) {
+            reads.stream().filter(read -> read.download() != null).forEach(read -> read.failure = slowStore(read));
+        }
         boolean waits = missingBytes > 0
                 && !isThrottled
-                && nowNanos - waitUntilNanos < 0
+                && nowNanos - untilNanos < 0
                 && reads.stream().noneMatch(read -> read.endsLongPoll(request.isolation()));
         for (PartitionRead read : reads) {
             if (waits || (isIncremental() && read.isIdle(request.isolation()))) {
@@ -188,7 +210,7 @@ final class DelayedFetch {
             }
         }
         if (waits) {
-            awaitCommits(pending, missingBytes);
+            awaitCommits(pending, missingBytes, untilNanos);
         } else {
             meter.charge(fetchedBytes);
             respond();
@@ -196,10 +218,10 @@ final class DelayedFetch {
     }
 
     /** A waiting fetch holds no memory: it discards its batches and reads them again later. */
-    private void awaitCommits(WatchedPartitions.Pending pending, long missingBytes) {
+    private void awaitCommits(WatchedPartitions.Pending pending, long missingBytes, long untilNanos) {
         pending.reads().forEach(PartitionRead::discardBatches);
         context.memory().releaseResponses();
-        CommitWaiter waiter = new CommitWaiter(Long.MAX_VALUE, waitUntilNanos, new CommitWaiter.Listener() {
+        CommitWaiter waiter = new CommitWaiter(Long.MAX_VALUE, untilNanos, new CommitWaiter.Listener() {
             @Override
             public void onReady() {
                 readPending();
@@ -215,6 +237,19 @@ final class DelayedFetch {
             response.cancel(false);
         });
         partitions.await(generation, pending, missingBytes, waiter);
+        for (PartitionRead read : pending.reads()) {
+            CompletableFuture<?> download = read.download();
+            if (download != null) {
+                var _ = download.whenComplete((_, _) -> waiter.wake());
+            }
+        }
+    }
+
+    private static Failure slowStore(PartitionRead read) {
+        return Failure.of(
+                ErrorReason.OBJECT_STORE_UNAVAILABLE,
+                "offset " + read.request.offset() + " of " + read.request.id()
+                        + " has not arrived from the object store yet; retry, and see `balsa cluster health`");
     }
 
     private void respond() {

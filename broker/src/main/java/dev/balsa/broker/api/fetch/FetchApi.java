@@ -19,6 +19,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.fetch.Isolation;
+import dev.balsa.broker.partition.fetch.LogBoundary;
 import dev.balsa.broker.partition.fetch.ReadPreference;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.security.access.AclOperation;
@@ -37,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reads committed records and looks up offsets. */
@@ -174,6 +176,12 @@ public final class FetchApi {
         TIMESTAMP,
         /** The first offset with the largest timestamp (KIP-734); -1 if there is none. */
         MAX_TIMESTAMP,
+        /** The first offset on the leader's disk (KIP-405). */
+        EARLIEST_LOCAL,
+        /** The last offset in the object store (KIP-1005); -1 if there is none. */
+        LATEST_TIERED,
+        /** The offset after {@link #LATEST_TIERED} (KIP-1023); -1 if there is none. */
+        EARLIEST_PENDING_UPLOAD,
         /** The client chose none; fails with {@code INVALID_REQUEST}. */
         UNSPECIFIED
     }
@@ -318,7 +326,7 @@ public final class FetchApi {
     }
 
     private CompletableFuture<List<Result<FetchedRecords>>> readLocally(RequestContext context, Request request) {
-        return DelayedFetch.full(router, clock, meter(context), context, request);
+        return DelayedFetch.full(router, clock, meter(context), context, request, Interception.isForwarded(context));
     }
 
     private Quotas.Meter meter(RequestContext context) {
@@ -442,10 +450,13 @@ public final class FetchApi {
                         onFailure.accept(otherTopic);
                         return;
                     }
+                    Consumer<LogBoundary> find = boundary -> replica.offsetOf(
+                            boundary, (offset, epoch) -> onValue.accept(FoundOffset.of(offset, epoch)), onFailure);
                     switch (query.kind()) {
-                        case EARLIEST ->
-                            replica.logStart(
-                                    (offset, epoch) -> onValue.accept(FoundOffset.of(offset, epoch)), onFailure);
+                        case EARLIEST -> find.accept(LogBoundary.START);
+                        case EARLIEST_LOCAL -> find.accept(LogBoundary.LOCAL_START);
+                        case LATEST_TIERED -> find.accept(LogBoundary.LAST_TIERED);
+                        case EARLIEST_PENDING_UPLOAD -> find.accept(LogBoundary.FIRST_PENDING_UPLOAD);
                         // A stale high watermark would let a consumer stop before an acknowledged record.
                         case LATEST ->
                             replica.awaitBarrier(

@@ -46,7 +46,8 @@ public final class FetchedRecords {
                 bounds.logStartOffset(),
                 bounds.leaderEpoch(),
                 OptionalInt.empty(),
-                StoredEntries.NONE));
+                StoredEntries.NONE,
+                null));
     }
 
     private static RecordBatch parse(ByteBuffer batch) {
@@ -59,6 +60,13 @@ public final class FetchedRecords {
 
     boolean endsLongPoll(long requestedOffset, Isolation isolation) {
         return found.endsLongPoll(requestedOffset, isolation);
+    }
+
+    /** Whether the partition has further records, but the read has neither returned nor passed any. */
+    boolean isStalled(long requestedOffset, Isolation isolation) {
+        return nextOffset() <= requestedOffset
+                && requestedOffset < found.endOffset(isolation)
+                && preferredReplica().isEmpty();
     }
 
     long sizeBytes() {

@@ -16,6 +16,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,11 +44,23 @@ final class ForwardedFetch {
             return results.stream().mapToLong(ForwardedFetch::sizeBytes).sum();
         }
 
+        /** Whether a partition has records that the leader did not return, such as those that it has to download. */
+        boolean isStalled(FetchApi.Request request) {
+            return IntStream.range(0, results.size())
+                    .anyMatch(i -> results.get(i) instanceof Result.Ok<FetchedRecords>(var records)
+                            && records.isStalled(
+                                    request.partitions()
+                                            .get(leader.indexes().get(i))
+                                            .offset(),
+                                    request.isolation()));
+        }
+
         boolean endsLongPoll(FetchApi.Request request) {
             for (int i = 0; i < results.size(); i++) {
                 long offset = request.partitions().get(leader.indexes().get(i)).offset();
                 if (!(results.get(i) instanceof Result.Ok<FetchedRecords>(var records))
-                        || records.endsLongPoll(offset, request.isolation())) {
+                        || (records.endsLongPoll(offset, request.isolation())
+                                && !records.isStalled(offset, request.isolation()))) {
                     return true;
                 }
             }
@@ -100,7 +113,7 @@ final class ForwardedFetch {
             inFlight.forEach(call -> call.cancel(false));
         });
         if (leaders.size() == 1) {
-            poll(List.of(new Response(leaders.getFirst(), List.of())), minBytes());
+            poll(List.of(new Response(leaders.getFirst(), List.of())), minBytes(), waitMs());
         } else {
             read(null, false);
         }
@@ -116,29 +129,32 @@ final class ForwardedFetch {
                 .toList();
         track(reads);
         orFail(Futures.all(reads).thenAccept(responses -> {
-            long missingBytes = minBytes()
+            // A leader that is downloading ends the poll by itself, with records or an error.
+            boolean isStalled = responses.stream().anyMatch(response -> response.isStalled(request));
+            int waitMs = isStalled ? downloadWaitMs() : waitMs();
+            long missingBytes = (isStalled ? 1 : minBytes())
                     - responses.stream().mapToLong(Response::sizeBytes).sum();
             if (isLast
                     || missingBytes <= 0
-                    || waitMs() == 0
+                    || waitMs == 0
                     || responses.stream().anyMatch(response -> response.endsLongPoll(request))) {
                 complete(responses);
             } else {
                 responses.forEach(Response::release);
                 context.memory().releaseResponses();
-                poll(responses, missingBytes);
+                poll(responses, missingBytes, waitMs);
             }
         }));
     }
 
     /** If the missing bytes arrive, at least one leader receives its equal share of them. */
-    private void poll(List<Response> previous, long missingBytes) {
+    private void poll(List<Response> previous, long missingBytes, int waitMs) {
         List<Long> wantedBytes = previous.stream()
                 .map(response -> response.sizeBytes() + Math.ceilDiv(missingBytes, leaders.size()))
                 .toList();
         List<CompletableFuture<Response>> polls = new ArrayList<>();
         for (int i = 0; i < leaders.size(); i++) {
-            polls.add(send(leaders.get(i), waitMs(), Math.toIntExact(wantedBytes.get(i))));
+            polls.add(send(leaders.get(i), waitMs, Math.toIntExact(wantedBytes.get(i))));
         }
         track(polls);
         AtomicBoolean isFirst = new AtomicBoolean(true);
@@ -185,7 +201,7 @@ final class ForwardedFetch {
         CompletableFuture<Response> response = new CompletableFuture<>();
         CompletableFuture<List<Result<FetchedRecords>>> call;
         if (leader.id() == LOCAL) {
-            call = DelayedFetch.full(router, clock, meter, new PartialRequest(context, response), part);
+            call = DelayedFetch.full(router, clock, meter, new PartialRequest(context, response), part, true);
         } else {
             long leftNanos = deadlineNanos - clock.nanos();
             long timeoutNanos = Math.min(leftNanos, TimeUnit.MILLISECONDS.toNanos(maxWaitMs) + READ_TIMEOUT_NANOS);
@@ -245,6 +261,11 @@ final class ForwardedFetch {
 
     private long minBytes() {
         return Math.clamp(request.minBytes(), 1, request.maxBytes());
+    }
+
+    private int downloadWaitMs() {
+        return (int) TimeUnit.NANOSECONDS.toMillis(
+                Math.clamp(deadlineNanos - clock.nanos() - LAST_READ_NANOS, 0, READ_TIMEOUT_NANOS));
     }
 
     private int waitMs() {

@@ -4,6 +4,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** One read of one partition of a fetch. Only one thread uses it at a time. */
@@ -40,7 +41,13 @@ final class PartitionRead {
 
     /** Whether repeating the read would yield nothing until the partition changes. */
     boolean isIdle(Isolation isolation) {
-        return found != null && found.batches().isEmpty() && !endsLongPoll(isolation);
+        return found != null && found.batches().isEmpty() && !endsLongPoll(isolation) && download() == null;
+    }
+
+    /** See {@link ReadOutcome.Found#download}. */
+    @Nullable
+    CompletableFuture<?> download() {
+        return found == null ? null : found.download();
     }
 
     void discardBatches() {

@@ -189,6 +189,9 @@ final class PartitionSubscription implements CommitWaiter.Listener {
             complete();
         } else if (!stream.isReady()) {
             awaitClient();
+        } else if (found.download() != null) {
+            CommitWaiter paused = pause(lastSentNanos + KEEP_ALIVE_NANOS - clock.nanos());
+            var _ = found.download().whenComplete((_, _) -> paused.wake());
         } else if (!advances && !wasThrottled) {
             await(1, found.endOffset(isolation), isolation, lastSentNanos + KEEP_ALIVE_NANOS);
         } else {
@@ -196,11 +199,12 @@ final class PartitionSubscription implements CommitWaiter.Listener {
         }
     }
 
-    private void await(long minBytes, long beyondOffset, Isolation level, long deadlineNanos) {
+    private CommitWaiter await(long minBytes, long beyondOffset, Isolation level, long deadlineNanos) {
         context.memory().releaseResponses();
         CommitWaiter next = new CommitWaiter(minBytes, deadlineNanos, this);
         waiter = next;
         replica.awaitCommit(next, beyondOffset, level);
+        return next;
     }
 
     /** The budget does not signal free memory, so this polls. */
@@ -209,8 +213,8 @@ final class PartitionSubscription implements CommitWaiter.Listener {
     }
 
     /** Uses a waiter that can only time out. */
-    private void pause(long nanos) {
-        await(Long.MAX_VALUE, Long.MAX_VALUE, Isolation.READ_UNCOMMITTED, clock.nanos() + nanos);
+    private CommitWaiter pause(long nanos) {
+        return await(Long.MAX_VALUE, Long.MAX_VALUE, Isolation.READ_UNCOMMITTED, clock.nanos() + nanos);
     }
 
     private void awaitClient() {

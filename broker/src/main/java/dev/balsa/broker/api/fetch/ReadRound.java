@@ -24,6 +24,9 @@ final class ReadRound {
     /** Keeps a wide fetch from delaying the writes on the event loops. */
     private static final int MAX_READS_IN_FLIGHT = 128;
 
+    /** A wide fetch would otherwise download more tiered records than it can take before they are evicted. */
+    private static final int MAX_DOWNLOADS = 16;
+
     private static final class Attempt {
         private final PartitionRead read;
         private final int maxBytes;
@@ -49,6 +52,7 @@ final class ReadRound {
     private long fetchedBytes;
     private long discardedBytes;
     private boolean isFull;
+    private int downloads;
 
     /**
      * @param maxResponseBytes 0 to read only the offsets of the partitions
@@ -87,6 +91,7 @@ final class ReadRound {
                             partition.leaderEpoch(),
                             request.isolation(),
                             request.preference(),
+                            downloads < MAX_DOWNLOADS,
                             outcome -> {
                                 onRead(attempt, outcome);
                                 if (pending.decrementAndGet() == 0) {
@@ -168,6 +173,7 @@ final class ReadRound {
             isFull |= isLimitedByResponse && read.found != null && read.endsLongPoll(request.isolation());
             fetchedBytes += read.sizeBytes();
             discardedBytes += attempt.discardedBytes;
+            downloads += read.download() == null ? 0 : 1;
             nextIndex++;
         }
     }
@@ -175,7 +181,10 @@ final class ReadRound {
     private boolean hadValidLimits(Attempt attempt) {
         PartitionRead read = attempt.read;
         return needsBatch()
-                ? attempt.minOneBatch || read.hasAdvanced() || read.isIdle(request.isolation())
+                ? attempt.minOneBatch
+                        || read.hasAdvanced()
+                        || read.download() != null
+                        || read.isIdle(request.isolation())
                 : read.sizeBytes() <= maxBytes(read);
     }
 }

@@ -7,13 +7,16 @@ import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.TimestampMatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 public final class TimeLookups {
     /** Enough to keep the threads that read segments busy. */
     static final int MAX_IN_FLIGHT = 2;
+
+    /** So many of a caller's lookups may wait for the object store without taking a turn. */
+    private static final int MAX_DOWNLOADING = 64;
 
     /**
      * Exactly one callback is called. {@code isAbandoned} tells whether the request has timed out or been cancelled.
@@ -43,6 +49,7 @@ public final class TimeLookups {
     private static final class Caller {
         private final Queue<Lookup> waiting = new ArrayDeque<>();
         private int inFlight;
+        private final Set<Lookup> downloading = Collections.newSetFromMap(new IdentityHashMap<>());
     }
 
     private static final Failure TIMED_OUT =
@@ -79,13 +86,16 @@ public final class TimeLookups {
     private void start(Object key, @Nullable Lookup first) {
         for (Lookup lookup = first; lookup != null; lookup = next(key)) {
             if (!lookup.isAbandoned().getAsBoolean()) {
-                var found = endingTurn(key, lookup.found());
-                var failed = endingTurn(key, lookup.failed());
+                Lookup started = lookup;
+                Runnable onDownload = () -> start(key, yieldTurn(key, started));
+                var found = endingTurn(key, lookup, lookup.found());
+                var failed = endingTurn(key, lookup, lookup.failed());
                 if (lookup.timestampMs().isPresent()) {
                     lookup.replica()
-                            .offsetForTimestamp(lookup.timestampMs().getAsLong(), lookup.isolation(), found, failed);
+                            .offsetForTimestamp(
+                                    lookup.timestampMs().getAsLong(), lookup.isolation(), found, failed, onDownload);
                 } else {
-                    lookup.replica().offsetOfMaxTimestamp(lookup.isolation(), found, failed);
+                    lookup.replica().offsetOfMaxTimestamp(lookup.isolation(), found, failed, onDownload);
                 }
                 return;
             }
@@ -93,18 +103,34 @@ public final class TimeLookups {
         }
     }
 
-    private <T> Consumer<T> endingTurn(Object key, Consumer<T> callback) {
+    private <T> Consumer<T> endingTurn(Object key, Lookup lookup, Consumer<T> callback) {
         return result -> {
-            start(key, next(key));
+            start(key, finish(key, lookup));
             callback.accept(result);
         };
+    }
+
+    private synchronized @Nullable Lookup yieldTurn(Object key, Lookup lookup) {
+        Set<Lookup> downloading = Objects.requireNonNull(callers.get(key)).downloading;
+        return downloading.size() < MAX_DOWNLOADING && downloading.add(lookup) ? next(key) : null;
+    }
+
+    private synchronized @Nullable Lookup finish(Object key, Lookup lookup) {
+        Caller caller = Objects.requireNonNull(callers.get(key));
+        if (!caller.downloading.remove(lookup)) {
+            return next(key);
+        }
+        if (caller.inFlight == 0 && caller.downloading.isEmpty()) {
+            callers.remove(key);
+        }
+        return null;
     }
 
     /** Passes a turn on to the caller's next lookup, or gives it up. */
     private synchronized @Nullable Lookup next(Object key) {
         Caller caller = Objects.requireNonNull(callers.get(key));
         Lookup lookup = caller.waiting.poll();
-        if (lookup == null && --caller.inFlight == 0) {
+        if (lookup == null && --caller.inFlight == 0 && caller.downloading.isEmpty()) {
             callers.remove(key);
         }
         return lookup;

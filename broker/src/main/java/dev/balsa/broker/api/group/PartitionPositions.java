@@ -125,7 +125,13 @@ public final class PartitionPositions {
         } else if (ageOffset >= end) {
             onValue.accept(new Position(start, end, 0, 0));
         } else {
-            readAge(replica, ageOffset, ageMs -> onValue.accept(new Position(start, end, ageMs, 0)), onFailure);
+            LongConsumer onAge = ageMs -> onValue.accept(new Position(start, end, ageMs, 0));
+            // Monitoring must not depend on the object store.
+            replica.remoteAppendTimeMs(
+                    ageOffset,
+                    estimate -> estimate.ifPresentOrElse(
+                            timeMs -> onAge.accept(Math.max(0, wallClock.millis() - timeMs)),
+                            () -> readAge(replica, ageOffset, onAge, onFailure)));
         }
     }
 

@@ -145,7 +145,7 @@ final class SearchStep {
         var read = new FetchApi.Request(
                 List.of(partition),
                 /* maxWaitMs= */ 0,
-                /* minBytes= */ 0,
+                /* minBytes= */ 1,
                 /* maxBytes= */ 0,
                 /* linearizable= */ false,
                 isolation);

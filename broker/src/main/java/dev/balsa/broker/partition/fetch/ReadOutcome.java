@@ -5,6 +5,8 @@ import dev.balsa.log.entry.StoredEntries;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** The result of a partition read. */
 public sealed interface ReadOutcome {
@@ -16,6 +18,8 @@ public sealed interface ReadOutcome {
      * @param highWatermark every batch ends at or below it
      * @param preferredReplica the broker from which the client should read instead; there are no batches then
      * @param memory backs the batches; close it after sending, or it is left to the garbage collector
+     * @param download not null if the records have yet to arrive from the object store. There are no batches then; read
+     *     again when it completes, which it does only if the request allowed the download
      */
     record Found(
             List<ByteBuffer> batches,
@@ -27,7 +31,8 @@ public sealed interface ReadOutcome {
             long logStartOffset,
             int leaderEpoch,
             OptionalInt preferredReplica,
-            StoredEntries memory)
+            StoredEntries memory,
+            @Nullable CompletableFuture<?> download)
             implements ReadOutcome {
         /** Returns a copy without batches, for when they exceed the response budget. */
         public Found withoutBatches(long offset) {
@@ -41,7 +46,8 @@ public sealed interface ReadOutcome {
                     logStartOffset,
                     leaderEpoch,
                     preferredReplica,
-                    StoredEntries.NONE);
+                    StoredEntries.NONE,
+                    download);
         }
 
         /** Returns the offset at which reads stop. */
@@ -56,7 +62,7 @@ public sealed interface ReadOutcome {
          */
         public boolean endsLongPoll(long requestedOffset, Isolation isolation) {
             return preferredReplica.isPresent()
-                    || nextOffset < endOffset(isolation)
+                    || (nextOffset < endOffset(isolation) && download == null)
                     || (batches.isEmpty() && nextOffset > requestedOffset);
         }
     }

@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition.fetch;
 
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.Callbacks;
@@ -13,6 +14,8 @@ import dev.balsa.broker.partition.producerstate.ProducerListing;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.PartitionLog;
+import dev.balsa.log.RemoteSegment;
+import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.entry.AppendState;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.EntryFrame;
@@ -28,7 +31,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -37,9 +42,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves committed records: recent ones from memory, older ones from segments on the cold-read pool. Every read checks
- * that this replica may still serve it and that no batch exceeds the high watermark. A read of committed
- * transactions stops at the last stable offset and omits aborted batches. Event loop only.
+ * Serves committed records: recent ones from memory, older ones from segments on the cold-read pool, and tiered ones
+ * from the object store. Every read checks that this replica may still serve it and that no batch exceeds the high
+ * watermark. A read of committed transactions stops at the last stable offset and omits aborted batches. Event loop
+ * only.
  */
 public final class ReadPath {
     private static final Logger LOG = LoggerFactory.getLogger(ReadPath.class);
@@ -73,6 +79,11 @@ public final class ReadPath {
     private long unstoredTimestampMs = -1;
     /** The log start offset according to committed entries; the segments apply it slightly later. */
     private long committedStartOffset;
+    /** The first local offset after the last snapshot, since the segments are reset asynchronously. */
+    private long snapshotOffset;
+
+    /** Null until a tiered record is read. */
+    private volatile @Nullable RemoteReader remoteReader;
 
     public ReadPath(
             RaftGroup group,
@@ -115,7 +126,44 @@ public final class ReadPath {
 
     /** Offset of the oldest record. */
     public long startOffset() {
-        return Math.max(log.startOffset(), committedStartOffset);
+        return Math.max(producers.remote().logStartOffset(localStartOffset()), committedStartOffset);
+    }
+
+    private long localStartOffset() {
+        return Math.max(log.startOffset(), snapshotOffset);
+    }
+
+    /** Whether this replica has the record only in the object store. */
+    private boolean isRemote(long offset) {
+        return offset < producers.remote().endOffset() && offset < localStartOffset();
+    }
+
+    public long offsetOf(LogBoundary boundary) {
+        long tieredEnd = producers.remote().endOffset();
+        return switch (boundary) {
+            case START -> startOffset();
+            case LOCAL_START -> Math.max(startOffset(), localStartOffset());
+            case LAST_TIERED -> tieredEnd - 1;
+            case FIRST_PENDING_UPLOAD -> tieredEnd == 0 ? -1 : tieredEnd;
+        };
+    }
+
+    /** Estimates the append time of a record that is only in the object store, without reading it. */
+    public OptionalLong remoteAppendTimeMs(long offset) {
+        RemoteSegment segment = isRemote(offset) ? producers.remote().find(offset) : null;
+        if (segment == null) {
+            return OptionalLong.empty();
+        }
+        SegmentExtent extent = segment.extent();
+        double fraction = (double) (offset - extent.baseOffset()) / (extent.nextOffset() - extent.baseOffset());
+        return OptionalLong.of(extent.firstAppendTimeMs()
+                + (long) (fraction * (double) (extent.lastAppendTimeMs() - extent.firstAppendTimeMs())));
+    }
+
+    /** Describes a missing or corrupt object that a read has met, or returns an empty string. Thread-safe. */
+    public String corruptObject(long logStartOffset) {
+        RemoteReader reader = remoteReader;
+        return reader == null ? "" : reader.corruptObject(logStartOffset);
     }
 
     int waiterCount() {
@@ -141,9 +189,8 @@ public final class ReadPath {
         appliedTerm = snapshot.id().term();
         long nextOffset = AppendState.after(snapshot).nextOffset();
         highWatermark = Math.max(highWatermark, nextOffset);
-        // Advance the start now, since the segments are reset asynchronously.
         if (log.compacted().endOffset() < nextOffset) {
-            committedStartOffset = Math.max(committedStartOffset, nextOffset);
+            snapshotOffset = Math.max(snapshotOffset, nextOffset);
         }
         recent.clear();
         waiters.wakeAll();
@@ -164,6 +211,8 @@ public final class ReadPath {
     /** Also wakes the readers of a follower, since their leader epoch may have ended. */
     public void onRoleChanged() {
         followers.onRoleChanged(leadership.isLeader());
+        // Only a replica that gets reads would learn that a corrupt object has been replaced.
+        remoteReader = null;
         waiters.wakeAll();
     }
 
@@ -215,10 +264,12 @@ public final class ReadPath {
         if (rejection != null) {
             fail(request, rejection);
         } else if (preferred.isPresent()) {
-            refer(request, preferred);
+            completeEmpty(request, preferred, null);
         } else if (request.offset() >= endOffset(request.isolation())
                 || (request.maxBytes() <= 0 && !request.minOneBatch())) {
             complete(request, StoredEntries.NONE);
+        } else if (isRemote(request.offset())) {
+            readRemote(request);
         } else {
             // Memory may hold aborted batches that the compacted prefix omits, and whose ranges are gone.
             List<StoredEntry> entries = isCompacted(request) ? List.of() : fromMemory(request);
@@ -308,25 +359,37 @@ public final class ReadPath {
 
     /** Finds the first record with at least this timestamp. */
     public void offsetForTimestamp(
-            long timestampMs, Isolation isolation, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
-        new TimestampSearch(timestampMs, isolation, found, failed).start();
+            long timestampMs,
+            Isolation isolation,
+            Consumer<Optional<TimestampMatch>> found,
+            Consumer<Failure> failed,
+            Runnable onDownload) {
+        new TimestampSearch(timestampMs, isolation, found, failed, onDownload).start();
     }
 
     /** Finds the first record with the largest timestamp. */
     public void offsetOfMaxTimestamp(
-            Isolation isolation, Consumer<Optional<TimestampMatch>> found, Consumer<Failure> failed) {
+            Isolation isolation,
+            Consumer<Optional<TimestampMatch>> found,
+            Consumer<Failure> failed,
+            Runnable onDownload) {
         long upperBoundMs = Math.max(
                 log.storedOffset() < highWatermark ? unstoredTimestampMs : -1, log.maxTimestampMs(startOffset()));
-        new MaxTimestampSearch((timestampMs, done) -> offsetForTimestamp(timestampMs, isolation, done, failed), found)
+        for (RemoteSegment segment : producers.remote().segments()) {
+            upperBoundMs = Math.max(upperBoundMs, segment.maxTimestampMs());
+        }
+        new MaxTimestampSearch(
+                        (timestampMs, done) -> offsetForTimestamp(timestampMs, isolation, done, failed, onDownload),
+                        found)
                 .start(upperBoundMs);
     }
 
     /**
-     * Returns the leader epoch of the record at the log start offset, or of the next record if there is none. In a
-     * compacted prefix it is the lowest epoch: consumers order positions by epoch first, so it must never be too high.
+     * Returns the leader epoch of the record at an offset, or of the next record if there is none. In a compacted prefix
+     * or the object store it is the lowest epoch: consumers order positions by epoch first, so it must never be too
+     * high.
      */
-    public int startEpoch() {
-        long offset = startOffset();
+    public int epochAt(long offset) {
         if (offset >= highWatermark) {
             return leadership.term();
         }
@@ -363,6 +426,38 @@ public final class ReadPath {
                 && request.offset() < producers.transactions().aborted().endOffset();
     }
 
+    private void readRemote(ReadRequest request) {
+        try {
+            RemoteReader.Read read = remoteReader(request.offset())
+                    .read(producers.remote().from(request.offset()), localStartOffset(), request, scanBytes(request));
+            if (read.download() == null) {
+                complete(request, StoredEntries.of(read.entries()));
+            } else {
+                completeEmpty(request, OptionalInt.empty(), read.download());
+            }
+        } catch (FailureException e) {
+            fail(request, e.failure());
+        }
+    }
+
+    /** @throws FailureException if this replica does not know the segment with the offset */
+    private RemoteReader remoteReader(long offset) throws FailureException {
+        if (coldReads.remote() == null || producers.remote().find(offset) == null) {
+            throw Failure.of(
+                            ErrorReason.NO_LEADER,
+                            "this broker has lost the list of the tiered segments of " + partition
+                                    + "; transfer the leadership to another replica, and replace this one")
+                    .withRetryAfterMs(THROTTLE_RETRY_MS)
+                    .toException();
+        }
+        RemoteReader reader = remoteReader;
+        if (reader == null) {
+            reader = new RemoteReader(coldReads.remote(), log.descriptor().topicId(), partition);
+            remoteReader = reader;
+        }
+        return reader;
+    }
+
     private void readCold(ReadRequest request) {
         int scanBytes = scanBytes(request);
         long compactedOffset = log.compacted().endOffset();
@@ -373,7 +468,8 @@ public final class ReadPath {
                 problem -> {
                     // Retention may have deleted the segment meanwhile, which is not corruption.
                     Failure rejection = checkReadable(request);
-                    if (rejection == null && wasCompactedSince(request, compactedOffset)) {
+                    if (rejection == null
+                            && (wasCompactedSince(request, compactedOffset) || isRemote(request.offset()))) {
                         read(request);
                     } else {
                         fail(request, rejection == null ? unreadable(problem) : rejection);
@@ -467,10 +563,12 @@ public final class ReadPath {
                         startOffset(),
                         leadership.term(),
                         OptionalInt.empty(),
-                        memory));
+                        memory,
+                        null));
     }
 
-    private void refer(ReadRequest request, OptionalInt preferredReplica) {
+    private void completeEmpty(
+            ReadRequest request, OptionalInt preferredReplica, @Nullable CompletableFuture<?> download) {
         Callbacks.complete(
                 request.done(),
                 new ReadOutcome.Found(
@@ -483,7 +581,8 @@ public final class ReadPath {
                         startOffset(),
                         leadership.term(),
                         preferredReplica,
-                        StoredEntries.NONE));
+                        StoredEntries.NONE,
+                        download));
     }
 
     private static long payloadBytes(StoredEntries entries) {
@@ -497,15 +596,16 @@ public final class ReadPath {
     }
 
     /**
-     * Searches the segments, then the entries that were not yet in segments when the attempt began. The scans run on
-     * the cold-read pool and all other steps on the event loop. An attempt is repeated if records were deleted or
-     * evicted from memory meanwhile.
+     * Searches the object store, the segments, and then the entries that were not yet in segments when the attempt
+     * began. The scans run on the cold-read pool and all other steps on the event loop. An attempt is repeated if
+     * records were deleted, also only locally, or evicted from memory meanwhile.
      */
     private final class TimestampSearch {
         private final long timestampMs;
         private final Isolation isolation;
         private final Consumer<Optional<TimestampMatch>> found;
         private final Consumer<Failure> failed;
+        private final Runnable onDownload;
         private long fromOffset;
         private int attempts;
 
@@ -513,7 +613,9 @@ public final class ReadPath {
                 long timestampMs,
                 Isolation isolation,
                 Consumer<Optional<TimestampMatch>> found,
-                Consumer<Failure> failed) {
+                Consumer<Failure> failed,
+                Runnable onDownload) {
+            this.onDownload = onDownload;
             this.timestampMs = timestampMs;
             this.isolation = isolation;
             this.found = found;
@@ -534,7 +636,53 @@ public final class ReadPath {
                             lastStableOffset(),
                             producers.transactions().aborted())
                     : new TimestampScan(timestampMs, startOffset, Long.MAX_VALUE, null);
-            inBackground(() -> scan.inSegments(log), stored -> onSegments(scan, stored), e -> onError(scan, e), failed);
+            if (isRemote(startOffset)) {
+                searchRemote(scan);
+            } else {
+                inBackground(
+                        () -> scan.inSegments(log),
+                        stored -> onLocalSegments(scan, stored),
+                        e -> onError(scan, e),
+                        failed);
+            }
+        }
+
+        private void searchRemote(TimestampScan scan) {
+            RemoteReader reader;
+            try {
+                reader = remoteReader(scan.fromOffset());
+            } catch (FailureException e) {
+                Callbacks.complete(failed, e.failure());
+                return;
+            }
+            long localOffset = localStartOffset();
+            for (RemoteSegment segment : producers.remote().from(scan.fromOffset())) {
+                long offset = Math.max(scan.fromOffset(), segment.extent().baseOffset());
+                if (segment.maxTimestampMs() >= timestampMs && offset < Math.min(localOffset, scan.stableOffset())) {
+                    var _ = reader.search(segment, scan, coldReads.general(), onDownload)
+                            .whenComplete((progress, thrown) -> group.execute(() -> {
+                                if (thrown == null) {
+                                    onSegments(scan, progress);
+                                } else if (offset < startOffset() || !leadership.isLeader()) {
+                                    start();
+                                } else {
+                                    Callbacks.complete(failed, reader.failure(offset, thrown));
+                                }
+                            }));
+                    return;
+                }
+            }
+            fromOffset = localOffset;
+            attempts--;
+            start();
+        }
+
+        private void onLocalSegments(TimestampScan scan, TimestampScan.Progress stored) {
+            if (isRemote(scan.fromOffset())) {
+                start();
+            } else {
+                onSegments(scan, stored);
+            }
         }
 
         private void onSegments(TimestampScan scan, TimestampScan.Progress stored) {
@@ -566,7 +714,7 @@ public final class ReadPath {
 
         private void onError(TimestampScan scan, Exception problem) {
             // A stopped replica has closed its segments, which is no sign of corruption. The retry reports the stop.
-            if (scan.fromOffset() < startOffset() || leadership.isHalted()) {
+            if (scan.fromOffset() < startOffset() || isRemote(scan.fromOffset()) || leadership.isHalted()) {
                 start();
             } else {
                 Callbacks.complete(failed, unreadable(problem));

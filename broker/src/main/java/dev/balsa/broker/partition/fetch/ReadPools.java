@@ -2,6 +2,7 @@ package dev.balsa.broker.partition.fetch;
 
 import dev.balsa.log.PartitionLog;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs blocking reads. Consumers that are far behind wait for the disk, so they have threads and a queue of their own.
@@ -9,9 +10,15 @@ import java.util.concurrent.Executor;
  *
  * @param general for reads near the end of a log, and for lookups
  * @param backlog for reads far behind the end
+ * @param remote for tiered records; null if none can be read
  */
-public record ReadPools(Executor general, Executor backlog) {
+public record ReadPools(
+        Executor general, Executor backlog, @Nullable RemoteCache remote) {
     private static final long BACKLOG_BYTES = 4 << 20;
+
+    public ReadPools(Executor general, Executor backlog) {
+        this(general, backlog, null);
+    }
 
     /** Uses one executor for all reads. */
     public static ReadPools of(Executor executor) {

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
  * @param maxBytes limits the total size of the batches
  * @param minOneBatch return the first batch even if it exceeds the limit
  * @param leaderEpoch the required term, or 0 for any
+ * @param mayDownload whether to start the download of tiered records that are not cached
  * @param done called exactly once, on the event loop; must not block
  */
 public record ReadRequest(
@@ -18,6 +19,7 @@ public record ReadRequest(
         int leaderEpoch,
         Isolation isolation,
         ReadPreference preference,
+        boolean mayDownload,
         Consumer<ReadOutcome> done) {
     /** A read from the leader. */
     public ReadRequest(
@@ -27,6 +29,6 @@ public record ReadRequest(
             int leaderEpoch,
             Isolation isolation,
             Consumer<ReadOutcome> done) {
-        this(offset, maxBytes, minOneBatch, leaderEpoch, isolation, ReadPreference.LEADER, done);
+        this(offset, maxBytes, minOneBatch, leaderEpoch, isolation, ReadPreference.LEADER, true, done);
     }
 }

@@ -72,6 +72,15 @@ record TimestampScan(
         return new Progress(Optional.empty(), -1, storedIndex);
     }
 
+    /** Scans consecutive remote batches. */
+    Progress inBlock(List<StoredEntry> batches) {
+        Optional<TimestampMatch> match = batches.stream()
+                .filter(batch -> batch.header().maxTimestampMs() >= timestampMs)
+                .flatMap(batch -> inBatch(batch).stream())
+                .findFirst();
+        return new Progress(match, batches.getLast().header().nextOffset(), 0);
+    }
+
     Optional<TimestampMatch> inEntries(List<Entry> candidates) {
         for (Entry candidate : candidates) {
             Optional<TimestampMatch> match = inBatch(StoredEntry.of(candidate));
