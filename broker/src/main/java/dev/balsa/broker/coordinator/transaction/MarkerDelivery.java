@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import java.util.stream.Collectors;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
@@ -167,7 +168,14 @@ final class MarkerDelivery {
                         progress.unconfirmed().isEmpty() || progress.marker().transactionNumber() > transactionNumber);
     }
 
-    void close() {
+    /** The ids with a commit marker that some participant has not confirmed. */
+Set<String> committing() { return byName.keySet().stream().filter(this::isCommitting).collect(Collectors.toSet()); }
+
+boolean isCommitting(String name) {
+return byName.getOrDefault(name, List.of()).stream().anyMatch(progress -> progress.marker().isCommit() && !progress.unconfirmed().isEmpty());
+}
+
+void close() {
         isClosed = true;
     }
 }

@@ -23,8 +23,10 @@ public final class StoredTransactions extends CachedState<TransactionsState, Tra
     /** @param cacheBytes the heap for idle ids */
     public StoredTransactions(StateStore store, SnapshotFiles snapshots, RaftGroupId group, long cacheBytes) {
         super(store, snapshots, group, TransactionsState.EMPTY, cacheBytes);
-        this.table = StateKeys.table(group, IDS);
-    }
+        this.table = idTable(group);
+}
+
+static byte[] idTable(RaftGroupId group) { return StateKeys.table(group, IDS); }
 
     @Override
     protected CachedTable<TransactionalId> table(TransactionsState state) {

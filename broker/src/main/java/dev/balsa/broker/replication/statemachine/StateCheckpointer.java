@@ -1,5 +1,6 @@
 package dev.balsa.broker.replication.statemachine;
 
+import java.util.concurrent.CompletableFuture;
 import dev.balsa.broker.replication.retention.DerivedState;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.log.io.DiskFull;
@@ -97,7 +98,18 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
         }
     }
 
-    /** An outgoing snapshot. It is read from the rows, at the moment when the checkpoint passes its index. */
+    /** Returns the rows of the applied state. Event loop only. */
+CompletableFuture<StateStore.View> capture() {
+Transfer transfer = new Transfer(applied.get());
+transfers.add(transfer);
+CompletableFuture<StateStore.View> rows = new CompletableFuture<>();
+worker.execute(() -> {
+try { rows.complete(transfer.rows()); } catch (IOException | RuntimeException e) { transfer.close(); rows.completeExceptionally(e); }
+});
+return rows;
+}
+
+/** An outgoing snapshot or a capture: the rows at the moment when the checkpoint passes its index. */
     private final class Transfer {
         private final Checkpoint<S> state;
         private StateStore.@Nullable View view;
@@ -114,13 +126,13 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
             }
         }
 
-        InputStream open() throws IOException {
+        StateStore.View rows() throws IOException {
             save();
             synchronized (this) {
                 if (view == null) {
                     throw new IOException("another snapshot has replaced the state at index " + state.index());
                 }
-                return store.encode(view);
+                return view;
             }
         }
 
@@ -155,7 +167,7 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
         }
         Transfer transfer = new Transfer(current);
         transfers.add(transfer);
-        return new LazySnapshotReader(transfer::open, transfer::close);
+        return new LazySnapshotReader(() -> store.encode(transfer.rows()), transfer::close);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.balsa.broker.replication.statemachine;
 
+import java.util.function.Supplier;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.raft.core.RaftStatus;
@@ -71,6 +72,14 @@ public interface StateMachine<S, C extends Request<?>, R> {
         /** A client command has arrived; it may still be queued or rejected. */
         default void onSubmit(C command) {}
 
+        /**
+         * Returns true to take a command out of the queue just before it would be decided against {@code state}. This
+         * object must then fail it, or pass it to {@link StateMachineRuntime#submitInternal}.
+         */
+        default boolean defer(C command, Supplier<S> state) {
+            return false;
+        }
+
         /** Runs side effects of committed records, before their responses are sent. */
         default void onCommit(List<R> records, S state) {}
 
@@ -104,7 +113,7 @@ public interface StateMachine<S, C extends Request<?>, R> {
         /** Ends the round and returns the records to append, possibly none. */
         Batch<R> finish();
 
-        /** The state after the records of {@link #finish}. */
+        /** The state after the commands so far, and finally after the records of {@link #finish}. */
         S state();
     }
 }

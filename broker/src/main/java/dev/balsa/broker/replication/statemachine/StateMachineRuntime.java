@@ -1,5 +1,6 @@
 package dev.balsa.broker.replication.statemachine;
 
+import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.replication.reassignment.ReassignmentDriver;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
@@ -164,7 +165,10 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
         return applied.state();
     }
 
-    /** The state including this leader's uncommitted entries. */
+    /** Returns the rows of the current committed state, once they are saved. The caller closes them. */
+public CompletableFuture<StateStore.View> captureRows() { return checkpointer.capture(); }
+
+/** The state including this leader's uncommitted entries. */
     public S latestState() {
         return pipeline == null ? state() : pipeline.latestState();
     }

@@ -1,5 +1,7 @@
 package dev.balsa.broker.coordinator.group.host;
 
+import dev.balsa.broker.coordinator.CoordinatorCapture;
+import dev.balsa.broker.coordinator.group.codec.OffsetExporter;
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.group.codec.GroupFormatException;
 import dev.balsa.broker.coordinator.group.codec.GroupRecordBatch;
@@ -213,7 +215,15 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
                 deadlineNanos);
     }
 
-    @Override
+    /** Captures the committed offsets for a backup, including every commit acknowledged before this call. */
+public CompletableFuture<CoordinatorCapture> capture(long deadlineNanos) {
+return runtime.read(_ -> {
+var exporter = new OffsetExporter(id(), dependencies.topics().catalog()::cuts);
+return new CoordinatorCapture(runtime.captureRows(), exporter.table(), exporter);
+}, 0, deadlineNanos);
+}
+
+@Override
     public StateMachineRuntime<?, ?, ?> listener() {
         return runtime;
     }
