@@ -10,9 +10,11 @@ import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
 import dev.balsa.proto.v1.BackupJobState;
+import dev.balsa.proto.v1.RestoreBackupRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the metadata log knows about backups and restores. The object store has the list of backups.
@@ -32,6 +34,7 @@ public record BackupState(
     public static final BackupState INITIAL = new BackupState(0, List.of(), Optional.empty(), List.of(), 0);
 
     private static final int MAX_JOBS = 16;
+    private static final long RESTORE_RETRY_MS = 500;
     private static final int MAX_DELETED = 256;
 
     public BackupState {
@@ -49,6 +52,34 @@ public record BackupState(
         return jobs.stream()
                 .filter(job -> job.getJob().getJobId().equals(jobId))
                 .findFirst();
+    }
+
+    public Optional<StoredBackupJob> runningRestore() {
+        return running().filter(StoredBackupJob::hasRestore);
+    }
+
+    /** Whether a running restore creates, or has created, this topic. That of a whole cluster covers every name. */
+    public boolean isRestoring(String topic) {
+        StoredBackupJob job = runningRestore().orElse(null);
+        return job != null
+                && (job.getRestore().getTopic().isEmpty()
+                        || restoredName(job.getRestore()).equals(topic));
+    }
+
+    /** Returns the retriable error for a client that uses a topic during its restore, and otherwise null. */
+    public @Nullable Failure restoreInProgress(String topic) {
+        return isRestoring(topic)
+                ? Failure.of(
+                                ErrorReason.NO_LEADER,
+                                "backup " + jobs.getFirst().getJob().getBackupId()
+                                        + " is being restored; retry when that has ended")
+                        .withRetryAfterMs(RESTORE_RETRY_MS)
+                : null;
+    }
+
+    /** The name that a single topic is restored under. */
+    public static String restoredName(RestoreBackupRequest request) {
+        return request.getNewName().isEmpty() ? request.getTopic() : request.getNewName();
     }
 
     public Optional<Backup> latestBackup() {

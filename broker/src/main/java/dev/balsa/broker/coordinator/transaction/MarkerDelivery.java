@@ -1,6 +1,5 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import java.util.stream.Collectors;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
@@ -15,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -169,13 +169,17 @@ final class MarkerDelivery {
     }
 
     /** The ids with a commit marker that some participant has not confirmed. */
-Set<String> committing() { return byName.keySet().stream().filter(this::isCommitting).collect(Collectors.toSet()); }
+    Set<String> committing() {
+        return byName.keySet().stream().filter(this::isCommitting).collect(Collectors.toSet());
+    }
 
-boolean isCommitting(String name) {
-return byName.getOrDefault(name, List.of()).stream().anyMatch(progress -> progress.marker().isCommit() && !progress.unconfirmed().isEmpty());
-}
+    boolean isCommitting(String name) {
+        return byName.getOrDefault(name, List.of()).stream()
+                .anyMatch(progress ->
+                        progress.marker().isCommit() && !progress.unconfirmed().isEmpty());
+    }
 
-void close() {
+    void close() {
         isClosed = true;
     }
 }

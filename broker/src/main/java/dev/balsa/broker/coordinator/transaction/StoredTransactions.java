@@ -24,9 +24,11 @@ public final class StoredTransactions extends CachedState<TransactionsState, Tra
     public StoredTransactions(StateStore store, SnapshotFiles snapshots, RaftGroupId group, long cacheBytes) {
         super(store, snapshots, group, TransactionsState.EMPTY, cacheBytes);
         this.table = idTable(group);
-}
+    }
 
-static byte[] idTable(RaftGroupId group) { return StateKeys.table(group, IDS); }
+    static byte[] idTable(RaftGroupId group) {
+        return StateKeys.table(group, IDS);
+    }
 
     @Override
     protected CachedTable<TransactionalId> table(TransactionsState state) {

@@ -46,13 +46,19 @@ final class TransactionCodec {
     }
 
     /** Returns what a backup keeps of a stored id. */
-static StoredTransactionalId export(byte[] record) throws IOException {
-StoredTransactionalId id = TransactionLogRecord.parseFrom(record).getStored();
-return StoredTransactionalId.newBuilder().setName(id.getName()).setProducerId(id.getProducerId()).setTimeoutMs(id.getTimeoutMs())
-.setLatestWrite(id.getLatestWrite()).setCommittedWrite(id.getCommittedWrite()).addAllBaseOffsets(id.getBaseOffsetsList()).build();
-}
+    static StoredTransactionalId export(byte[] record) throws IOException {
+        StoredTransactionalId id = TransactionLogRecord.parseFrom(record).getStored();
+        return StoredTransactionalId.newBuilder()
+                .setName(id.getName())
+                .setProducerId(id.getProducerId())
+                .setTimeoutMs(id.getTimeoutMs())
+                .setLatestWrite(id.getLatestWrite())
+                .setCommittedWrite(id.getCommittedWrite())
+                .addAllBaseOffsets(id.getBaseOffsetsList())
+                .build();
+    }
 
-private static StoredTransactionalId.Builder message(TransactionalId id) {
+    private static StoredTransactionalId.Builder message(TransactionalId id) {
         StoredTransactionalId.Builder message = StoredTransactionalId.newBuilder()
                 .setName(id.name())
                 .setProducerId(id.producer().producerId())

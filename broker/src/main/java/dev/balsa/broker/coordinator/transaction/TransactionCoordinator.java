@@ -1,7 +1,7 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import dev.balsa.broker.coordinator.CoordinatorCapture;
 import dev.balsa.broker.coordinator.Coordinator;
+import dev.balsa.broker.coordinator.CoordinatorCapture;
 import dev.balsa.broker.coordinator.RecordValues;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
@@ -43,9 +43,9 @@ public final class TransactionCoordinator extends Coordinator {
     private final Consumer<TransactionalId.Outcome> onEnded;
     private final Rejections rejections;
 
-// Event loop only.
-private @Nullable TransactionLeader lastLeader;
-private String lastCutId = "";
+    // Event loop only.
+    private @Nullable TransactionLeader lastLeader;
+    private String lastCutId = "";
 
     TransactionCoordinator(
             int partition,
@@ -109,26 +109,36 @@ private String lastCutId = "";
      * @param cutId must differ from that of the previous hold, so that a late duplicate cannot hide a gap
      * @param deadlineNanos when the hold ends by itself
      */
-public CompletableFuture<CoordinatorCapture> holdCommits(String cutId, long deadlineNanos) {
-return runtime.read(_ -> startHold(cutId, deadlineNanos), 0, deadlineNanos).thenCompose(capture -> capture);
-}
+    public CompletableFuture<CoordinatorCapture> holdCommits(String cutId, long deadlineNanos) {
+        return runtime.read(state -> state, 0, deadlineNanos)
+                .thenComposeAsync(_ -> startHold(cutId, deadlineNanos), group::execute);
+    }
 
-private CompletableFuture<CoordinatorCapture> startHold(String cutId, long deadlineNanos) {
-if (cutId.equals(lastCutId)) { return CompletableFuture.failedFuture(CommitHold.broken()); }
-lastCutId = cutId;
-return Objects.requireNonNull(lastLeader).holdCommits(cutId, deadlineNanos)
-.thenApply(_ -> new CoordinatorCapture(runtime.captureRows(), StoredTransactions.idTable(id()),
-(row, rows) -> rows.addTransactionalIds(TransactionCodec.export(row.value()))));
-}
+    private CompletableFuture<CoordinatorCapture> startHold(String cutId, long deadlineNanos) {
+        if (!isServing() || cutId.equals(lastCutId)) {
+            return CompletableFuture.failedFuture(CommitHold.broken());
+        }
+        lastCutId = cutId;
+        return Objects.requireNonNull(lastLeader)
+                .holdCommits(cutId, deadlineNanos)
+                .thenApply(_ -> new CoordinatorCapture(
+                        runtime.captureRows(),
+                        StoredTransactions.idTable(id()),
+                        (row, rows) -> rows.addTransactionalIds(TransactionCodec.export(row.value()))));
+    }
 
-/** Ends a hold. Succeeds only if no replica has decided a commit between its start and this call. */
-public CompletableFuture<Void> releaseCommits(String cutId, long deadlineNanos) {
-return CompletableFuture.supplyAsync(() -> lastLeader != null && lastLeader.releaseCommits(cutId) ? runtime.leadingTerm() : -1, group::execute)
-.thenCompose(heldTerm -> runtime.read(_ -> runtime.status().term() == heldTerm, 0, deadlineNanos))
-.thenCompose(isUnbroken -> isUnbroken ? CompletableFuture.completedFuture(null) : CompletableFuture.failedFuture(CommitHold.broken()));
-}
+    /** Ends a hold. Succeeds only if no replica has decided a commit between its start and this call. */
+    public CompletableFuture<Void> releaseCommits(String cutId, long deadlineNanos) {
+        return CompletableFuture.supplyAsync(
+                        () -> lastLeader != null && lastLeader.releaseCommits(cutId) ? runtime.leadingTerm() : -1,
+                        group::execute)
+                .thenCompose(heldTerm -> runtime.read(_ -> runtime.status().term() == heldTerm, 0, deadlineNanos))
+                .thenCompose(isUnbroken -> isUnbroken
+                        ? CompletableFuture.completedFuture(null)
+                        : CompletableFuture.failedFuture(CommitHold.broken()));
+    }
 
-/** The committed state of this replica, which may be stale. */
+    /** The committed state of this replica, which may be stale. */
     public TransactionsState state() {
         return runtime.state();
     }
@@ -171,7 +181,7 @@ return CompletableFuture.supplyAsync(() -> lastLeader != null && lastLeader.rele
         @Override
         public TransactionLeader lead() {
             lastLeader = new TransactionLeader(runtime, group::execute, dependencies, deadlines, onEnded);
-return lastLeader;
+            return lastLeader;
         }
 
         @Override

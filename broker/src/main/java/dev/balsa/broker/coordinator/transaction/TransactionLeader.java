@@ -1,7 +1,5 @@
 package dev.balsa.broker.coordinator.transaction;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
@@ -13,9 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +37,7 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
     private int pendingInternal;
 
     private long checkedNanos;
-private @Nullable CommitHold hold;
+    private @Nullable CommitHold hold;
 
     TransactionLeader(
             StateMachineRuntime<TransactionsState, TransactionCommand, TransactionRecord> runtime,
@@ -133,41 +133,48 @@ private @Nullable CommitHold hold;
 
     private void onConfirmed(String name) {
         inits.onConfirmed(name);
-if (hold != null && !markers.isCommitting(name)) { hold.onConfirmed(name); }
-}
+        if (hold != null && !markers.isCommitting(name)) {
+            hold.onConfirmed(name);
+        }
+    }
 
-/** Replaces the current hold. The future is that of {@link CommitHold#drained}. */
-CompletableFuture<Void> holdCommits(String cutId, long deadlineNanos) {
-endHold();
-CommitHold started = new CommitHold(cutId, deadlineNanos);
-hold = started;
-// Has no effect. Unlike a read, it is answered only after all earlier decisions are applied.
-var barrier = new TransactionCommand(new TransactionRequest.TimeOut("", 0), OptionalLong.empty(), 0, deadlineNanos);
-CompletableFuture<Void> drained = barrier.reply().thenCompose(_ -> {
-started.await(markers.committing());
-return started.drained();
-});
-runtime.submitInternal(List.of(barrier));
-return drained;
-}
+    /** Replaces the current hold. The future is that of {@link CommitHold#drained}. */
+    CompletableFuture<Void> holdCommits(String cutId, long deadlineNanos) {
+        endHold();
+        CommitHold started = new CommitHold(cutId, deadlineNanos);
+        hold = started;
+        // Has no effect. Unlike a read, it is answered only after all earlier decisions are applied.
+        var barrier =
+                new TransactionCommand(new TransactionRequest.TimeOut("", 0), OptionalLong.empty(), 0, deadlineNanos);
+        CompletableFuture<Void> drained = barrier.reply().thenCompose(_ -> {
+            started.await(markers.committing());
+            return started.drained();
+        });
+        runtime.submitInternal(List.of(barrier));
+        return drained;
+    }
 
-/** Returns false if the hold has already ended. */
-boolean releaseCommits(String cutId) {
-boolean isHeld = hold != null && hold.cutId().equals(cutId);
-if (isHeld) { endHold(); }
-return isHeld;
-}
+    /** Returns false if the hold has already ended. */
+    boolean releaseCommits(String cutId) {
+        boolean isHeld = hold != null && hold.cutId().equals(cutId);
+        if (isHeld) {
+            endHold();
+        }
+        return isHeld;
+    }
 
-private void endHold() {
-CommitHold ended = hold;
-hold = null;
-if (ended != null) { runtime.submitInternal(ended.end()); }
-}
+    private void endHold() {
+        CommitHold ended = hold;
+        hold = null;
+        if (ended != null) {
+            runtime.submitInternal(ended.end());
+        }
+    }
 
-@Override
-public boolean defer(TransactionCommand command, Supplier<TransactionsState> state) {
-return hold != null && hold.delay(command, state.get());
-}
+    @Override
+    public boolean defer(TransactionCommand command, Supplier<TransactionsState> state) {
+        return hold != null && hold.delay(command, state.get());
+    }
 
     @Override
     public void onCommit(List<TransactionRecord> records, TransactionsState state) {
@@ -184,14 +191,16 @@ return hold != null && hold.delay(command, state.get());
     public void tick(long nowNanos) {
         markers.tick(nowNanos);
         inits.tick(nowNanos);
-if (hold != null && hold.isExpired(nowNanos)) { endHold(); }
+        if (hold != null && hold.isExpired(nowNanos)) {
+            endHold();
+        }
         if (pendingInternal > 0 || nowNanos - checkedNanos < CHECK_NANOS) {
             return;
         }
         checkedNanos = nowNanos;
         List<TransactionRequest> due = new ArrayList<>(deadlines.overdue(nowNanos));
         due.removeIf(timeOut -> hold != null && hold.delays(timeOut.transactionalId()));
-due.addAll(markers.completed());
+        due.addAll(markers.completed());
         submit(due);
         if (expiry.isDue(nowNanos)) {
             long expirationMs = dependencies.settings().idExpirationMs();
@@ -227,7 +236,7 @@ due.addAll(markers.completed());
     public void close(Failure redirect) {
         markers.close();
         inits.failAll(redirect);
-// The runtime has resigned, so it redirects the delayed commands.
-endHold();
+        // The runtime has resigned, so it redirects the delayed commands.
+        endHold();
     }
 }

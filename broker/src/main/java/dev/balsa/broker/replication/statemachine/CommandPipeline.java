@@ -138,7 +138,9 @@ final class CommandPipeline<S, C extends Request<?>, R> {
                 && bytes < MAX_BATCH_BYTES
                 && !round.isFull()) {
             C command = queue.remove();
-if (Objects.requireNonNull(leader).defer(command, round::state)) { continue; }
+            if (Objects.requireNonNull(leader).defer(command, round::state)) {
+                continue;
+            }
             bytes += command.sizeBytes();
             try {
                 decided.add(new Response<>(command, round.decide(command)));

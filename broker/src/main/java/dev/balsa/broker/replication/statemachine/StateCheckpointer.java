@@ -1,6 +1,5 @@
 package dev.balsa.broker.replication.statemachine;
 
-import java.util.concurrent.CompletableFuture;
 import dev.balsa.broker.replication.retention.DerivedState;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.log.io.DiskFull;
@@ -9,9 +8,9 @@ import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupSnapshots;
 import dev.balsa.raft.runtime.SnapshotReader;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.OptionalLong;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -99,17 +98,22 @@ final class StateCheckpointer<S> implements GroupSnapshots, DerivedState {
     }
 
     /** Returns the rows of the applied state. Event loop only. */
-CompletableFuture<StateStore.View> capture() {
-Transfer transfer = new Transfer(applied.get());
-transfers.add(transfer);
-CompletableFuture<StateStore.View> rows = new CompletableFuture<>();
-worker.execute(() -> {
-try { rows.complete(transfer.rows()); } catch (IOException | RuntimeException e) { transfer.close(); rows.completeExceptionally(e); }
-});
-return rows;
-}
+    CompletableFuture<StateStore.View> capture() {
+        Transfer transfer = new Transfer(applied.get());
+        transfers.add(transfer);
+        CompletableFuture<StateStore.View> rows = new CompletableFuture<>();
+        worker.execute(() -> {
+            try {
+                rows.complete(transfer.rows());
+            } catch (IOException | RuntimeException e) {
+                transfer.close();
+                rows.completeExceptionally(e);
+            }
+        });
+        return rows;
+    }
 
-/** An outgoing snapshot or a capture: the rows at the moment when the checkpoint passes its index. */
+    /** An outgoing snapshot or a capture: the rows at the moment when the checkpoint passes its index. */
     private final class Transfer {
         private final Checkpoint<S> state;
         private StateStore.@Nullable View view;

@@ -1,12 +1,12 @@
 package dev.balsa.broker.replication.statemachine;
 
-import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.replication.reassignment.ReassignmentDriver;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.StateLogRetention;
 import dev.balsa.broker.replication.statemachine.StateMachine.Batch;
+import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftStatus;
@@ -166,9 +166,11 @@ public final class StateMachineRuntime<S, C extends Request<?>, R> implements Gr
     }
 
     /** Returns the rows of the current committed state, once they are saved. The caller closes them. */
-public CompletableFuture<StateStore.View> captureRows() { return checkpointer.capture(); }
+    public CompletableFuture<StateStore.View> captureRows() {
+        return checkpointer.capture();
+    }
 
-/** The state including this leader's uncommitted entries. */
+    /** The state including this leader's uncommitted entries. */
     public S latestState() {
         return pipeline == null ? state() : pipeline.latestState();
     }

@@ -189,9 +189,11 @@ public final class GroupReader {
         return StateKeys.concat(prefix, GroupRows.key(table, group, new byte[0]));
     }
 
-    private String name(Row row) { return name(prefix, row); }
+    private String name(Row row) {
+        return name(prefix, row);
+    }
 
-static String name(byte[] prefix, Row row) {
+    static String name(byte[] prefix, Row row) {
         int length = Short.toUnsignedInt(ByteBuffer.wrap(row.key()).getShort(prefix.length + 1));
         return new String(row.key(), prefix.length + 1 + Short.BYTES, length, StandardCharsets.UTF_8);
     }

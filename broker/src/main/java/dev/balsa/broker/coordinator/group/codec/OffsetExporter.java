@@ -1,35 +1,46 @@
 package dev.balsa.broker.coordinator.group.codec;
 
-import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.CoordinatorCapture;
-import dev.balsa.proto.internal.v1.CoordinatorRows;
-import java.util.function.Function;
-import dev.balsa.proto.internal.v1.GroupOffsetRow;
-import java.io.IOException;
-import java.util.List;
-import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.coordinator.group.state.CommittedOffset;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
-import dev.balsa.raft.RaftGroupId;
+import dev.balsa.broker.metadata.LogCut;
 import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.broker.replication.store.StateRows;
+import dev.balsa.proto.internal.v1.CoordinatorRows;
+import dev.balsa.proto.internal.v1.GroupOffsetRow;
 import dev.balsa.proto.internal.v1.StoredOffset;
+import dev.balsa.raft.RaftGroupId;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Function;
+
 /** Converts the rows of committed offsets to their form in a backup. */
 public final class OffsetExporter implements CoordinatorCapture.RowExporter {
-private final byte[] prefix;
-private final Function<PartitionKey, List<LogCut>> cuts;
+    private final byte[] prefix;
+    private final Function<PartitionKey, List<LogCut>> cuts;
 
-/** @param cuts the forced recoveries of each partition, which a restored cluster does not know */
-public OffsetExporter(RaftGroupId group, Function<PartitionKey, List<LogCut>> cuts) { this.prefix = StateKeys.group(group); this.cuts = cuts; }
+    /** @param cuts the forced recoveries of each partition, which a restored cluster does not know */
+    public OffsetExporter(RaftGroupId group, Function<PartitionKey, List<LogCut>> cuts) {
+        this.prefix = StateKeys.group(group);
+        this.cuts = cuts;
+    }
 
-/** The key prefix of the rows. */
-public byte[] table() { return StateKeys.concat(prefix, new byte[] {GroupRows.OFFSETS}); }
+    /** The key prefix of the rows. */
+    public byte[] table() {
+        return StateKeys.concat(prefix, new byte[] {GroupRows.OFFSETS});
+    }
 
-@Override
-public void export(StateRows.Row row, CoordinatorRows.Builder rows) throws IOException {
-StoredOffset stored = StoredOffset.parseFrom(row.value());
-PartitionKey partition = GroupValueCodec.partition(stored);
-CommittedOffset offset = GroupValueCodec.read(stored).limitedBy(cuts.apply(partition));
-rows.addOffsets(GroupOffsetRow.newBuilder().setGroup(GroupReader.name(prefix, row)).setTopicId(partition.topicId().toString())
-.setPartition(partition.partition()).setOffset(offset.offset()).setLeaderEpoch(offset.leaderEpoch()).setMetadata(offset.metadata()));
-}
+    @Override
+    public void export(StateRows.Row row, CoordinatorRows.Builder rows) throws IOException {
+        StoredOffset stored = StoredOffset.parseFrom(row.value());
+        PartitionKey partition = GroupValueCodec.partition(stored);
+        CommittedOffset offset = GroupValueCodec.read(stored).limitedBy(cuts.apply(partition));
+        rows.addOffsets(GroupOffsetRow.newBuilder()
+                .setGroup(GroupReader.name(prefix, row))
+                .setTopicId(partition.topicId().toString())
+                .setPartition(partition.partition())
+                .setOffset(offset.offset())
+                .setLeaderEpoch(offset.leaderEpoch())
+                .setMetadata(offset.metadata()));
+    }
 }

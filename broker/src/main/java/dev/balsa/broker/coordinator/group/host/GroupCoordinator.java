@@ -1,10 +1,10 @@
 package dev.balsa.broker.coordinator.group.host;
 
-import dev.balsa.broker.coordinator.CoordinatorCapture;
-import dev.balsa.broker.coordinator.group.codec.OffsetExporter;
 import dev.balsa.broker.coordinator.Coordinator;
+import dev.balsa.broker.coordinator.CoordinatorCapture;
 import dev.balsa.broker.coordinator.group.codec.GroupFormatException;
 import dev.balsa.broker.coordinator.group.codec.GroupRecordBatch;
+import dev.balsa.broker.coordinator.group.codec.OffsetExporter;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
@@ -216,14 +216,18 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
     }
 
     /** Captures the committed offsets for a backup, including every commit acknowledged before this call. */
-public CompletableFuture<CoordinatorCapture> capture(long deadlineNanos) {
-return runtime.read(_ -> {
-var exporter = new OffsetExporter(id(), dependencies.topics().catalog()::cuts);
-return new CoordinatorCapture(runtime.captureRows(), exporter.table(), exporter);
-}, 0, deadlineNanos);
-}
+    public CompletableFuture<CoordinatorCapture> capture(long deadlineNanos) {
+        return runtime.read(
+                _ -> {
+                    var exporter =
+                            new OffsetExporter(id(), dependencies.topics().catalog()::cuts);
+                    return new CoordinatorCapture(runtime.captureRows(), exporter.table(), exporter);
+                },
+                0,
+                deadlineNanos);
+    }
 
-@Override
+    @Override
     public StateMachineRuntime<?, ?, ?> listener() {
         return runtime;
     }
