@@ -23,12 +23,14 @@
     <module>broker</module>
     <module>console</module>
     <module>kafka</module>
+    <module>s3</module>
     <module>cli</module>
     <module>arch-tests</module>
     <module>chaos-tests</module>
     <module>test-kit/junit</module>
     <module>bench</module>
     <module>deploy</module>
+    <module>system-tests/s3proxy</module>
     <module>system-tests</module>
   </modules>
 
@@ -49,6 +51,7 @@
 
     <archunit.version>1.5.0</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <aws.version>2.59.7</aws.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <errorprone.version>2.50.0</errorprone.version>
     <grpc.version>1.85.1</grpc.version>
@@ -159,6 +162,11 @@
       <dependency>
         <groupId>dev.balsa</groupId>
         <artifactId>balsa-kafka</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>balsa-s3</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -56,6 +56,11 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>balsa-s3</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>balsa-kafka</artifactId>
       <scope>test</scope>
     </dependency>

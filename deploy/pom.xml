@@ -30,6 +30,10 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>balsa-s3</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>balsa-kafka</artifactId>
     </dependency>
     <dependency>

@@ -38,6 +38,25 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-s3</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Only orders the build: the server runs in its own process. -->
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-s3proxy</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>

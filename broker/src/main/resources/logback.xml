@@ -17,6 +17,9 @@
   <logger name="io.grpc.netty.shaded" level="ERROR"/>
 
   <logger name="org.eclipse.jetty" level="WARN"/>
+  <!-- Their debug output has the session tokens of requests to S3. -->
+  <logger name="software.amazon.awssdk" level="ERROR"/>
+  <logger name="sun.net.www" level="WARN"/>
 
   <!-- Independent of BALSA_LOG_LEVEL. -->
   <logger name="balsa.audit" level="INFO"/>

@@ -162,6 +162,18 @@ class ModuleDependencyTest {
                 .check(Product.CLASSES);
     }
 
+    /** A broker loads the AWS SDK only for an S3 store. */
+    @Test
+    void s3StaysInItsModule() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("dev.balsa.s3..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("dev.balsa.s3..", "software.amazon..")
+                .check(Product.CLASSES);
+    }
+
     /** Ports and their values are interfaces, records and enums; plain classes are implementation. */
     private static DescribedPredicate<JavaClass> internalToRaft() {
         return DescribedPredicate.describe("are internal to raft", type -> {

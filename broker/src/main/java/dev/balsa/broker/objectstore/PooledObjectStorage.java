@@ -93,9 +93,7 @@ public final class PooledObjectStorage implements ObjectStorage, AutoCloseable {
         isWatching.set(false);
         for (StorePool pool : pools.values()) {
             if (pool.hasOverdueCall()) {
-                ObjectStoreException cause =
-                        StorePool.unavailable("the object store " + url + " did not respond within "
-                                + timeout.toMillis() + " ms; check the store, or raise object.store.timeout.ms");
+                ObjectStoreException cause = ObjectStoreException.timedOut(url, timeout);
                 counters.failed(cause);
                 pool.abandonOverdue(cause);
             }

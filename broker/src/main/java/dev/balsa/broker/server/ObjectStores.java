@@ -61,7 +61,8 @@ final class ObjectStores {
                         endpoint,
                         config.get(BrokerKeys.OBJECT_STORE_S3_REGION),
                         config.get(BrokerKeys.OBJECT_STORE_S3_PATH_STYLE).orElse(!endpoint.isEmpty()),
-                        timeout));
+                        // Only frees the thread. The pool must time out first, to fail the queued tasks too.
+                        timeout.plus(timeout.dividedBy(4))));
             }
         }
         throw new IOException("object.store.url is " + url + ", which needs balsa-s3 on the class path");

@@ -1,6 +1,7 @@
 package dev.balsa.log.io;
 
 import java.io.IOException;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** A fault of an {@link ObjectStore} or of an object in it. The message is fit for clients and holds no secret. */
@@ -30,6 +31,13 @@ public final class ObjectStoreException extends IOException {
 
     public static ObjectStoreException notFound(String key) {
         return new ObjectStoreException(Kind.NOT_FOUND, "the object " + key + " is missing from the object store");
+    }
+
+    public static ObjectStoreException timedOut(String url, Duration timeout) {
+        return new ObjectStoreException(
+                Kind.UNAVAILABLE,
+                "the object store " + url + " did not respond within " + timeout.toMillis()
+                        + " ms; check the store, or raise object.store.timeout.ms");
     }
 
     public Kind kind() {
