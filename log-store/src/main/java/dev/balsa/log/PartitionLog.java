@@ -2,6 +2,7 @@ package dev.balsa.log;
 
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.GroupLog;
 import java.io.IOException;
@@ -108,6 +109,21 @@ public interface PartitionLog extends GroupLog {
 
     /** The offset up to which the compacted prefix is {@link #requireCompacted required} but missing, or 0. */
     long missingCompactedOffset();
+
+    // Backup and restore
+
+    /** Pins the records from this offset on. */
+    LogPin pin(long offset);
+
+    /** Returns what {@link #recovered} will return. Only before the group starts. */
+    RecoveredLog peekRecovered();
+
+    /**
+     * Includes in {@link #recovered} the committed entries that were written before the start of the group.
+     *
+     * @return false, with no effect, until they are all durable and in segments
+     */
+    boolean refreshRecovered();
 
     // Repair
 

@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition;
 
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.CleanupPolicy;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionMarker;
@@ -291,6 +292,21 @@ public final class PartitionReplica implements TransactionParticipant {
      */
     public void awaitBarrier(long deadlineNanos, Runnable passed, Consumer<Failure> failed) {
         group.execute(() -> reads.awaitBarrier(deadlineNanos, passed, failed));
+    }
+
+    /** Captures the partition after a {@linkplain #awaitBarrier barrier}. */
+    public CompletableFuture<PartitionCapture> capture(long deadlineNanos) {
+        CompletableFuture<PartitionCapture> captured = new CompletableFuture<>();
+        Runnable capture = () -> {
+            try {
+                captured.complete(PartitionCapture.of(
+                        log, producers, leadership.term(), reads.startOffset(), reads.highWatermark()));
+            } catch (FailureException e) {
+                captured.completeExceptionally(e);
+            }
+        };
+        awaitBarrier(deadlineNanos, capture, failure -> captured.completeExceptionally(failure.toException()));
+        return captured;
     }
 
     /**

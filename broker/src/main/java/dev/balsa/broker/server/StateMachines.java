@@ -5,6 +5,7 @@ import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.cluster.health.BrokerReport;
 import dev.balsa.broker.cluster.replica.LifecycleDependencies;
 import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
+import dev.balsa.broker.cluster.replica.RestoreProgress;
 import dev.balsa.broker.cluster.session.MetadataBarrier;
 import dev.balsa.broker.config.ControllerVoter;
 import dev.balsa.broker.controller.BrokerLiveness;
@@ -159,6 +160,10 @@ final class StateMachines {
         return coordinator != null && !coordinator.isServing();
     }
 
+    List<RestoreProgress> restores() {
+        return lifecycle.restores();
+    }
+
     BrokerReport.Expiry expiry() {
         MajorityClock clock = context.clusterClock();
         return new BrokerReport.Expiry(clock.status(), metadataBarrier.isBlocked() || clock.isExpiryPaused());
@@ -264,6 +269,8 @@ final class StateMachines {
                 producers,
                 settings.partition(),
                 settings.raft(),
+                context.objects(),
+                context.clock(),
                 context.threads().replicas(),
                 () -> caughtUp,
                 context.fatal());

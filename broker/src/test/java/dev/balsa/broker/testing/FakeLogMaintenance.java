@@ -1,10 +1,12 @@
 package dev.balsa.broker.testing;
 
 import dev.balsa.log.CorruptRange;
+import dev.balsa.log.LogPin;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.SpacePriority;
 import dev.balsa.raft.log.Entry;
+import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.log.SnapshotMetadata;
 import java.util.List;
 
@@ -67,6 +69,21 @@ public abstract class FakeLogMaintenance implements PartitionLog {
     @Override
     public void retainFrom(long index) {
         retainedFromIndex = index;
+    }
+
+    @Override
+    public LogPin pin(long offset) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public RecoveredLog peekRecovered() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public boolean refreshRecovered() {
+        throw new UnsupportedOperationException();
     }
 
     public boolean servesReaders() {

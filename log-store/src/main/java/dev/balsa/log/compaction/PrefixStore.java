@@ -15,8 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +32,10 @@ public final class PrefixStore implements CompactedLog {
     private final Path directory;
     private final RaftGroupId group;
     private final Map<CompactedFile, String> corruptFiles = new ConcurrentHashMap<>(0);
+
+    private final Queue<CompactedPrefix> pinned = new ConcurrentLinkedQueue<>();
+    /** The names of replaced files that only a pin has kept. */
+    private final Set<String> spared = new ConcurrentSkipListSet<>();
 
     private volatile PrefixManifest manifest = PrefixManifest.EMPTY;
     private volatile Runnable listener = () -> {};
@@ -302,11 +310,56 @@ public final class PrefixStore implements CompactedLog {
             return;
         }
         Set<String> listed = manifest.files().stream().map(CompactedFile::name).collect(Collectors.toSet());
+        Set<String> pinnedNames = pinnedNames();
         for (String name : io.list(directory)) {
-            if (name.endsWith(CompactedFile.SUFFIX) && !listed.contains(name)) {
+            if (!name.endsWith(CompactedFile.SUFFIX) || listed.contains(name)) {
+                continue;
+            }
+            if (pinnedNames.contains(name)) {
+                spared.add(name);
+            } else {
                 io.delete(directory.resolve(name));
             }
         }
+        // A pin may have ended meanwhile.
+        deleteUnpinnedFiles();
+    }
+
+    /** Returns the current version, and keeps its files until {@link #unpin}. Does not wait for a commit. */
+    public CompactedPrefix pin() {
+        while (true) {
+            CompactedPrefix version = prefix();
+            pinned.add(version);
+            if (version.equals(prefix())) {
+                return version;
+            }
+            unpin(version);
+        }
+    }
+
+    public void unpin(CompactedPrefix version) {
+        pinned.remove(version);
+    }
+
+    /** Deletes the replaced files whose pins have ended. A writer may be open. */
+    public void deleteUnpinnedFiles() throws IOException {
+        if (spared.isEmpty()) {
+            return;
+        }
+        // Copied first, so that it has no file of a later pin.
+        Set<String> names = new TreeSet<>(spared);
+        names.removeAll(pinnedNames());
+        for (String name : names) {
+            io.delete(directory.resolve(name));
+            spared.remove(name);
+        }
+    }
+
+    private Set<String> pinnedNames() {
+        return pinned.stream()
+                .flatMap(version -> version.files().stream())
+                .map(CompactedFile::name)
+                .collect(Collectors.toSet());
     }
 
     /** The journal makes a replica durable, so its directory need not be yet. */

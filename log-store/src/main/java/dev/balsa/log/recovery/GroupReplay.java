@@ -210,7 +210,7 @@ public final class GroupReplay {
         long storedIndex = storedIndex();
         if (log != null && storedIndex > baseIndex) {
             try {
-                if (log.entryBytes(storedIndex) > Entry.MAX_RESIDENT_BYTES) {
+                if (log.entryHeader(storedIndex).lengthBytes() > Entry.MAX_RESIDENT_BYTES) {
                     unreadable = log.end().prefix().toUnreadableEntry();
                 } else {
                     last.addAll(log.readFromIndex(storedIndex, 1));

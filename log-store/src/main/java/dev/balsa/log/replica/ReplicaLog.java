@@ -3,6 +3,7 @@ package dev.balsa.log.replica;
 import dev.balsa.log.CompactedFile;
 import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.CorruptRange;
+import dev.balsa.log.LogPin;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.SpacePriority;
@@ -24,6 +25,8 @@ import dev.balsa.raft.runtime.WriterListener;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -91,6 +94,7 @@ public final class ReplicaLog implements PartitionLog {
 
     // Written by several threads.
     volatile CheckpointedLog checkpointed;
+    final Queue<Long> pinnedOffsets = new ConcurrentLinkedQueue<>();
     volatile long retainedFromIndex = Long.MAX_VALUE;
     private volatile boolean servesReaders = true;
     volatile long releasedOffset;
@@ -169,13 +173,47 @@ public final class ReplicaLog implements PartitionLog {
     }
 
     @Override
-    public RecoveredLog recovered() {
+    public RecoveredLog peekRecovered() {
         RecoveredLog result = recovered;
         if (result == null) {
             throw new IllegalStateException("the recovered state of " + descriptor.group() + " was already taken");
         }
+        return result;
+    }
+
+    @Override
+    public RecoveredLog recovered() {
+        RecoveredLog result = peekRecovered();
         recovered = null;
         return result;
+    }
+
+    @Override
+    public boolean refreshRecovered() {
+        if (submittedWrites() == 0) {
+            return true;
+        }
+        if (durableWrites() < submittedWrites() || pendingReset() != null || storedIndex < committed) {
+            return false;
+        }
+        // Reports wait for the group's first write, as after a restart.
+        listener = null;
+        recovered = new RecoveredLog(
+                journalState.hardState(),
+                snapshotMetadata(),
+                segments.terms(),
+                segments.configurations(),
+                /* tail= */ List.of(),
+                storedIndex,
+                storedIndex,
+                storedIndex,
+                segments.end().prefix().toUnreadableEntry());
+        return true;
+    }
+
+    @Override
+    public LogPin pin(long offset) {
+        return new ReplicaPin(this, offset);
     }
 
     @Override
@@ -524,11 +562,11 @@ public final class ReplicaLog implements PartitionLog {
         }
     }
 
-    private interface Read<T> {
+    interface Read<T> {
         T run() throws IOException;
     }
 
-    private <T> T read(Read<T> read) throws IOException {
+    <T> T read(Read<T> read) throws IOException {
         try {
             return read.run();
         } catch (CorruptEntryException corrupt) {

@@ -107,7 +107,7 @@ public final class SegmentState {
         }
         CheckpointedLog bounds = log.checkpointed;
         long startOffset = Math.max(bounds.logStartOffset(), log.obsoleteOffset());
-        return log.segments.retire(startOffset, log.retainedFromIndex, bounds.baseOffset());
+        return log.segments.retire(unpinned(startOffset), log.retainedFromIndex, bounds.baseOffset());
     }
 
     /** Whether a newer checkpoint of this group would allow segments to be deleted. */
@@ -115,7 +115,12 @@ public final class SegmentState {
         SegmentedLog current = log.segments;
         return log.recovered == null
                 && current.awaitsCheckpointToRetire(
-                        Math.max(current.control().logStartOffset(), log.obsoleteOffset()), log.retainedFromIndex);
+                        unpinned(Math.max(current.control().logStartOffset(), log.obsoleteOffset())),
+                        log.retainedFromIndex);
+    }
+
+    private long unpinned(long offset) {
+        return log.pinnedOffsets.isEmpty() ? offset : log.pinnedOffsets.stream().reduce(offset, Math::min);
     }
 
     /** Bytes appended to the segments since their last fsync. */

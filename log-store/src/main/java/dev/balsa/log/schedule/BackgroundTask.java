@@ -5,5 +5,6 @@ public enum BackgroundTask {
     CATCH_UP,
     COMPACTION,
     SCRUB,
-    CHECKPOINT
+    CHECKPOINT,
+    BACKUP
 }

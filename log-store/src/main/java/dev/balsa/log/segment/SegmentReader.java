@@ -30,9 +30,9 @@ final class SegmentReader {
         return atIndex(segment, index, maxBytes, cursor -> read(cursor, maxBytes, cursor::entry));
     }
 
-    /** The size of an entry that the segment holds. */
-    int entryBytes(ReadableSegment segment, long index) throws IOException {
-        return atIndex(segment, index, 0, cursor -> cursor.header().lengthBytes());
+    /** The header of an entry that the segment holds. */
+    EntryHeader entryHeader(ReadableSegment segment, long index) throws IOException {
+        return atIndex(segment, index, 0, FrameCursor::header);
     }
 
     private <T> T atIndex(ReadableSegment segment, long index, int maxBytes, ParallelIo.Task<FrameCursor, T> task)

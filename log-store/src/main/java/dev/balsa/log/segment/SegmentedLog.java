@@ -3,6 +3,7 @@ package dev.balsa.log.segment;
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.SegmentExtent;
 import dev.balsa.log.entry.CorruptEntryException;
+import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.entry.StoredEntries;
 import dev.balsa.log.io.FileHandle;
 import dev.balsa.log.io.SyncFailedException;
@@ -461,15 +462,9 @@ public final class SegmentedLog implements AutoCloseable {
      * @throws IOException if {@code fromIndex} is not in the segments, or the disk fails
      */
     public List<Entry> readFromIndex(long fromIndex, int maxBytes) throws IOException {
-        LogView current = readable();
-        if (fromIndex <= current.prefix().previous().index()
-                || fromIndex > current.end().lastIndex()) {
-            throw new IOException("entry " + fromIndex + " is not in the segments of " + directory.path()
-                    + ", which hold " + (current.prefix().previous().index() + 1) + " to "
-                    + current.end().lastIndex());
-        }
+        ReadableSegment segment = segmentWith(fromIndex);
         try {
-            return reader.fromIndex(current.segmentForIndex(fromIndex), fromIndex, maxBytes);
+            return reader.fromIndex(segment, fromIndex, maxBytes);
         } catch (IOException unreadable) {
             throw reader.translateFailure(unreadable, fromIndex < firstIndex(), "entry " + fromIndex);
         }
@@ -506,12 +501,13 @@ public final class SegmentedLog implements AutoCloseable {
         return reader.offsetForTimestamp(readable(), timestampMs, fromOffset);
     }
 
-    /** Reads the size of an entry that is in the segments. */
-    public int entryBytes(long index) throws IOException {
+    /** Reads the header of an entry that is in the segments. */
+    public EntryHeader entryHeader(long index) throws IOException {
+        ReadableSegment segment = segmentWith(index);
         try {
-            return reader.entryBytes(readable().segmentForIndex(index), index);
+            return reader.entryHeader(segment, index);
         } catch (IOException unreadable) {
-            throw reader.translateFailure(unreadable, false, "entry " + index);
+            throw reader.translateFailure(unreadable, index < firstIndex(), "entry " + index);
         }
     }
 
@@ -568,6 +564,17 @@ public final class SegmentedLog implements AutoCloseable {
         List<ClosedSegment> segments = new ArrayList<>(view.closed());
         segments.set(segments.size() - rolled.size(), new ClosedSegment(segment.path(), summary, null));
         view = new LogView(segments, view.active(), view.end());
+    }
+
+    private ReadableSegment segmentWith(long index) throws IOException {
+        LogView current = readable();
+        if (index <= current.prefix().previous().index()
+                || index > current.end().lastIndex()) {
+            throw new IOException("entry " + index + " is not in the segments of " + directory.path()
+                    + ", which hold " + (current.prefix().previous().index() + 1) + " to "
+                    + current.end().lastIndex());
+        }
+        return current.segmentForIndex(index);
     }
 
     private LogView readable() throws IOException {

@@ -182,6 +182,7 @@ public final class SegmentWriter {
             force(group);
         }
         state.reportStart();
+        group.compacted().deleteUnpinnedFiles();
         if (state.awaitsCheckpointToRetire() || needsCheckpointForDirectWrites(group)) {
             callbacks.requestCheckpoint(group);
         }

@@ -1,6 +1,7 @@
 package dev.balsa.broker.cluster.replica;
 
 import dev.balsa.broker.metadata.ImageStore;
+import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
@@ -8,6 +9,7 @@ import dev.balsa.broker.replication.statemachine.ReplicaFactory;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.LogStore;
+import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -30,6 +32,8 @@ public record LifecycleDependencies(
         ProducerStateStore producers,
         PartitionSettings partitionSettings,
         RaftSettings raftSettings,
+        ObjectStorage objects,
+        MonotonicClock clock,
         Executor worker,
         BooleanSupplier isCaughtUp,
         Consumer<String> fatal) {}

@@ -11,6 +11,7 @@ import dev.balsa.broker.replication.statemachine.ReplicaFactory;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.io.DiskFull;
 import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
 import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.GroupLog;
@@ -58,6 +59,8 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
 
     private final LifecycleDependencies dependencies;
     private final ReplicaFactory partitions;
+    private final RestoreQueue restores;
+    private volatile MetadataImage image = MetadataImage.EMPTY;
     private final Object lock = new Object();
     /** The latest task per group. Guarded by {@code lock}. */
     private Map<RaftGroupId, PendingTask> pending = new LinkedHashMap<>();
@@ -87,6 +90,13 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         this.dependencies = dependencies;
         this.partitions = new PartitionFactory(
                 dependencies.replicas(), dependencies.partitionSettings(), dependencies.producers());
+        this.restores = new RestoreQueue(
+                dependencies, () -> image, (log, partition) -> start(log, partition.replicas(), lateElection()));
+    }
+
+    /** Returns the replicas that are being built from a backup, and are not running yet. Thread-safe. */
+    public List<RestoreProgress> restores() {
+        return restores.progress();
     }
 
     /**
@@ -94,6 +104,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
      * which may lag the disk, so that partitions can fail over without a controller.
      */
     public void startExisting(MetadataImage loaded) throws IOException {
+        image = loaded;
         SortedMap<RaftGroupId, ReplicaTask> tasks = dependencies.images().tasks();
         for (GroupLog log : dependencies.logs().groups()) {
             RaftGroupId group = log.descriptor().group();
@@ -132,6 +143,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
 
     @Override
     public void onMetadataChange(MetadataDelta delta) {
+        image = delta.image();
         delta.tasksFor(dependencies.self()).forEach((group, task) -> {
             missing.remove(group);
             PartitionAssignment assignment = delta.image().partition(group);
@@ -144,11 +156,13 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
     @Override
     public void close() {
         isClosing = true;
+        restores.close();
     }
 
     /** Retries deferred tasks. Call it periodically. */
     public void retry() {
         reportMissing();
+        restores.poll();
         schedule();
     }
 
@@ -242,8 +256,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         }
         List<GroupDescriptor> descriptors =
                 assignments.stream().map(this::descriptor).toList();
-        RaftSettings raft = dependencies.raftSettings();
-        RaftSettings late = raft.withFirstElectionTicks(NON_PREFERRED_ELECTION_TIMEOUTS * raft.electionTicksMax());
+        RaftSettings late = lateElection();
         for (GroupLog log : dependencies.logs().create(descriptors)) {
             RaftGroupId group = log.descriptor().group();
             start(log, late);
@@ -251,6 +264,11 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             dependencies.images().taskDone(group, ReplicaTask.CREATE);
         }
         LOG.info("Created {} replicas", descriptors.size());
+    }
+
+    private RaftSettings lateElection() {
+        RaftSettings raft = dependencies.raftSettings();
+        return raft.withFirstElectionTicks(NON_PREFERRED_ELECTION_TIMEOUTS * raft.electionTicksMax());
     }
 
     private GroupDescriptor descriptor(PartitionAssignment assignment) {
@@ -269,11 +287,16 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         if (!(log instanceof PartitionLog partition)) {
             throw new IOException("the log store holds " + log.descriptor() + ", which is not a partition log");
         }
-        var voters = log.descriptor().initialConfiguration().voters();
+        if (!restores.offer(partition)) {
+            start(partition, log.descriptor().initialConfiguration().voters(), nonPreferred);
+        }
+    }
+
+    private void start(PartitionLog log, List<ReplicaId> voters, RaftSettings nonPreferred) throws IOException {
         boolean preferred = !voters.isEmpty() && voters.getFirst().equals(dependencies.self());
         RaftSettings raft =
                 preferred ? dependencies.raftSettings().withFirstElectionTicks(FIRST_ELECTION_TICKS) : nonPreferred;
-        factory(log).start(partition, raft);
+        factory(log).start(log, raft);
     }
 
     private ReplicaFactory factory(@Nullable GroupLog log) {
@@ -294,7 +317,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
                     group,
                     new PartitionId(log.descriptor().topic(), log.descriptor().partition()));
         }
-        factory(log).stop(group, () -> onStopped(group));
+        restores.abandon(group, () -> factory(log).stop(group, () -> onStopped(group)));
     }
 
     private void onStopped(RaftGroupId group) {

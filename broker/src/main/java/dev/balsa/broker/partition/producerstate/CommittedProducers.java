@@ -60,6 +60,11 @@ public final class CommittedProducers {
         return appliedIndex;
     }
 
+    /** The append time of the last entry that was applied since the state was loaded. */
+    public long lastAppendTimeMs() {
+        return lastAppendTimeMs;
+    }
+
     /** The result is replaced when a snapshot is restored. */
     public CommittedTransactions transactions() {
         return transactions;

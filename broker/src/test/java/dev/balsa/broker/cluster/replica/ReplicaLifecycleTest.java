@@ -28,6 +28,8 @@ import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.ReplicaTask;
+import dev.balsa.broker.objectstore.NoObjectStorage;
+import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
@@ -152,6 +154,8 @@ class ReplicaLifecycleTest {
                     producers,
                     PartitionSettings.DEFAULT,
                     RaftSettings.DEFAULT,
+                    new NoObjectStorage(new ObjectKeys("c"), 1),
+                    System::nanoTime,
                     work::add,
                     () -> caughtUp,
                     fatal::add));

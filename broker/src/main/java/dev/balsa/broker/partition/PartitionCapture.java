@@ -1,0 +1,88 @@
+package dev.balsa.broker.partition;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.partition.producerstate.CapturedState;
+import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.log.CompactedPrefix;
+import dev.balsa.log.LogPin;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.RemoteSegment;
+import dev.balsa.log.SegmentExtent;
+import dev.balsa.raft.log.EntryId;
+import java.util.stream.Stream;
+
+/**
+ * A partition as of one committed entry, with its records pinned. It stays valid when the leader changes.
+ *
+ * @param pin must be closed
+ * @param appendTimeMs of the entry {@code last}
+ */
+public record PartitionCapture(
+        PartitionLog log,
+        LogPin pin,
+        EntryId last,
+        long appendTimeMs,
+        long startOffset,
+        long endOffset,
+        CapturedState state) {
+    /**
+     * Does no I/O. Event loop only.
+     *
+     * @throws FailureException if this replica lacks records
+     */
+    static PartitionCapture of(
+            PartitionLog log, CommittedProducers producers, int term, long logStartOffset, long endOffset)
+            throws FailureException {
+        // The segments, and with them the log start, can be ahead of the applied entries.
+        long startOffset = Math.min(logStartOffset, endOffset);
+        if (log.missingCompactedOffset() > 0 || producers.remote().lostOffset() > startOffset) {
+            throw Failure.of(
+                            ErrorReason.NO_LEADER,
+                            "the leader of " + id(log)
+                                    + " has lost its oldest records; repair it or move the leadership, see `balsa cluster health`")
+                    .toException();
+        }
+        producers.onCompacted(log.compacted().endOffset());
+        CapturedState state = CapturedState.of(producers, startOffset);
+        LogPin pin = log.pin(Math.max(startOffset, state.remote().endOffset()));
+        return new PartitionCapture(
+                log,
+                pin,
+                new EntryId(producers.appliedIndex(), term),
+                producers.lastAppendTimeMs(),
+                startOffset,
+                endOffset,
+                state);
+    }
+
+    public PartitionId id() {
+        return id(log);
+    }
+
+    private static PartitionId id(PartitionLog log) {
+        return new PartitionId(log.descriptor().topic(), log.descriptor().partition());
+    }
+
+    public CompactedPrefix prefix() {
+        return pin.prefix().startingAt(startOffset);
+    }
+
+    /** The first offset that is neither deleted, compacted nor tiered. */
+    public long segmentsOffset() {
+        return Math.max(
+                startOffset, Math.max(pin.prefix().endOffset(), state.remote().endOffset()));
+    }
+
+    /** Estimates the size of the partition's backup, including what it shares. */
+    public long estimateBytes() {
+        return prefix().sizeBytes()
+                + Stream.concat(
+                                state.remote().segments().stream().map(RemoteSegment::extent),
+                                log.segmentExtents().stream().filter(extent -> extent.nextOffset() > segmentsOffset()))
+                        .mapToLong(SegmentExtent::sizeBytes)
+                        .sum();
+    }
+}

@@ -1,0 +1,45 @@
+package dev.balsa.broker.partition.backup;
+
+import dev.balsa.log.schedule.BackgroundScheduler;
+import dev.balsa.log.schedule.BackgroundTask;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the chunks of all uploads of a broker one at a time, when the background scheduler allows. Thread-safe. */
+final class ChunkReader {
+    /** A byte is read, checksummed and sent. */
+    private static final int COST_PER_BYTE = 3;
+
+    private final BackgroundScheduler scheduler;
+    private final int chunkBytes;
+    private final AtomicBoolean isReading = new AtomicBoolean();
+
+    ChunkReader(BackgroundScheduler scheduler, int chunkBytes) {
+        this.scheduler = scheduler;
+        this.chunkBytes = chunkBytes;
+    }
+
+    int smallChunkBytes() {
+        return chunkBytes / 8;
+    }
+
+    /** Returns null if the caller has to ask again later. */
+    ChunkSource.@Nullable Frames tryRead(ChunkSource source, long start) throws IOException {
+        if (scheduler.delayNanos(BackgroundTask.BACKUP) > 0 || !isReading.compareAndSet(false, true)) {
+            return null;
+        }
+        try {
+            long startNanos = scheduler.nanos();
+            ChunkSource.Frames frames = source.read(start, chunkBytes);
+            scheduler.onStep(
+                    BackgroundTask.BACKUP,
+                    startNanos,
+                    (long) COST_PER_BYTE * frames.bytes().length,
+                    /* isUrgent= */ false);
+            return frames;
+        } finally {
+            isReading.set(false);
+        }
+    }
+}

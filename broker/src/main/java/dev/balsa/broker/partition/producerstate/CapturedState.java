@@ -1,0 +1,42 @@
+package dev.balsa.broker.partition.producerstate;
+
+import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
+import dev.balsa.broker.replication.store.SnapshotSource;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+
+/**
+ * What a backup keeps of the producer state. It omits sequence numbers and epochs, because the same producer ids may
+ * belong to other producers where it is restored.
+ */
+public record CapturedState(
+        List<AbortedChunk> aborted, List<OpenTransaction> open, CompactionState compaction, RemoteSegments remote) {
+    /** Event loop only. */
+    public static CapturedState of(CommittedProducers producers, long logStartOffset) {
+        CommittedTransactions transactions = producers.transactions();
+        return new CapturedState(
+                transactions.aborted().all(),
+                transactions.open(),
+                producers.compaction(),
+                RemoteSegments.of(producers.remote().segments(), logStartOffset));
+    }
+
+    /** Encodes the producer snapshot of a log that ends here, with the open transactions aborted. */
+    public byte[] encode(long lastIndex, long endOffset) throws IOException {
+        AbortedTransactions all = new AbortedTransactions(aborted);
+        for (OpenTransaction transaction : open) {
+            // Ranges with one end offset share a chunk, so the stable offsets between them do not matter.
+            all.add(new AbortedRange(transaction.producerId(), transaction.firstOffset(), endOffset), endOffset);
+        }
+        Saved state = Saved.of(lastIndex, List.of(), 0, all.all(), compaction).withRemote(remote);
+        try (InputStream bytes = ProducerSnapshotCodec.encode(state)) {
+            return bytes.readAllBytes();
+        }
+    }
+
+    /** @throws IOException if the snapshot is corrupt or has an unsupported version */
+    public static Saved decode(SnapshotSource snapshot) throws IOException {
+        return ProducerSnapshotCodec.decode(snapshot, _ -> {});
+    }
+}
