@@ -2,6 +2,7 @@ package dev.balsa.broker.api;
 
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.admin.AdminApi;
+import dev.balsa.broker.api.admin.BackupApi;
 import dev.balsa.broker.api.admin.ClusterApi;
 import dev.balsa.broker.api.admin.ConfigApi;
 import dev.balsa.broker.api.admin.ElectionApi;
@@ -43,6 +44,7 @@ public record BrokerApi(
         HistoryApi history,
         ClusterApi cluster,
         MembershipApi membership,
+        BackupApi backups,
         FaultApi faults,
         GroupFaultApi groupFaults,
         SecurityApi security,

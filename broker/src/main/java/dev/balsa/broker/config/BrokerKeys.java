@@ -166,6 +166,14 @@ public final class BrokerKeys {
             "A replica that lacks about this much committed data copies it straight to its segments, bypassing the"
                     + " journal. 0 sends everything through the journal.");
 
+    public static final ConfigKey<Long> BACKUP_INTERVAL_MS = key(
+            "backup.interval.ms",
+            ConfigType.longNumber(0, Long.MAX_VALUE),
+            "0",
+            DynamicOptions.BACKUP_INTERVAL_MS.doc());
+    public static final ConfigKey<Integer> BACKUP_KEEP =
+            key("backup.keep", ConfigType.number(1, 1_000), "7", DynamicOptions.BACKUP_KEEP.doc());
+
     public static final ConfigKey<Integer> RETENTION_CHECK_INTERVAL_MS = key(
             "log.retention.check.interval.ms",
             ConfigType.number(50, 3_600_000),

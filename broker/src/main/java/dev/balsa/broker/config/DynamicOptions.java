@@ -9,6 +9,17 @@ public final class DynamicOptions {
     public static final String LEADER_THROTTLE = "leader.replication.throttled.rate";
     public static final String FOLLOWER_THROTTLE = "follower.replication.throttled.rate";
 
+    static final OptionDefinition BACKUP_INTERVAL_MS = new OptionDefinition(
+            "backup.interval.ms",
+            ValueType.atLeast(0),
+            "0",
+            "Time between the starts of scheduled backups; 0 for none. A cluster without topics takes none.");
+    static final OptionDefinition BACKUP_KEEP = new OptionDefinition(
+            "backup.keep",
+            ValueType.number(1, 1_000),
+            "7",
+            "Number of scheduled backups to keep. A lower value affects existing backups only if it is set at run time.");
+
     /** The defaults of topic options, which the configuration file may set too. */
     static final List<OptionDefinition> TOPIC_DEFAULTS = Stream.of(TopicOption.values())
             .filter(option -> !option.brokerKey().isEmpty())
@@ -26,6 +37,8 @@ public final class DynamicOptions {
     public static final SortedMap<String, OptionDefinition> ALL = OptionDefinition.byName(Stream.of(
                     TOPIC_DEFAULTS,
                     List.of(
+                            BACKUP_INTERVAL_MS,
+                            BACKUP_KEEP,
                             throttle(LEADER_THROTTLE),
                             throttle(FOLLOWER_THROTTLE),
                             groupDefault(GroupOptions.SESSION_TIMEOUT_MS),

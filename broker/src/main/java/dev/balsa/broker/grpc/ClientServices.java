@@ -2,6 +2,7 @@ package dev.balsa.broker.grpc;
 
 import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.admin.BackupApi;
 import dev.balsa.broker.api.admin.ClusterApi;
 import dev.balsa.broker.api.admin.ConfigApi;
 import dev.balsa.broker.api.admin.HistoryApi;
@@ -12,6 +13,7 @@ import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.Forwarder;
 import dev.balsa.broker.peer.ForwardingChannels;
+import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.MembershipServiceGrpc;
@@ -60,6 +62,7 @@ public final class ClientServices {
                 new PartitionService(identity, api.admin(), api.elections(), messages, forwarder).bindService(),
                 configs(identity, api.configs(), forwarder),
                 membership(identity, api.membership(), forwarder),
+                backups(identity, api.backups(), forwarder),
                 security(identity, api.security(), forwarder),
                 new FaultService(identity, api.faults(), api.groupFaults(), forwarder).bindService(),
                 cluster(identity, api.cluster(), api.history(), api.quorum(), forwarder));
@@ -98,6 +101,18 @@ public final class ClientServices {
                 .add(MembershipServiceGrpc.getRebalanceMethod(), forwarder, api::rebalance)
                 .add(MembershipServiceGrpc.getChangeReplicationFactorMethod(), forwarder, api::changeReplicationFactor)
                 .add(MembershipServiceGrpc.getCancelMovesMethod(), forwarder, (call, _) -> api.cancelMoves(call))
+                .build();
+    }
+
+    private static ServerServiceDefinition backups(BrokerIdentity identity, BackupApi api, Forwarder forwarder) {
+        return new ServiceBuilder(BackupServiceGrpc.getServiceDescriptor(), identity)
+                .add(BackupServiceGrpc.getCreateBackupMethod(), forwarder, api::create)
+                .add(BackupServiceGrpc.getListBackupsMethod(), (call, _) -> api.list(call))
+                .add(BackupServiceGrpc.getVerifyBackupMethod(), api::verify)
+                .add(BackupServiceGrpc.getDeleteBackupMethod(), forwarder, api::delete)
+                .add(BackupServiceGrpc.getRestoreBackupMethod(), forwarder, api::restore)
+                .add(BackupServiceGrpc.getCancelRestoreMethod(), forwarder, (call, _) -> api.cancelRestore(call))
+                .add(BackupServiceGrpc.getGetBackupStatusMethod(), forwarder, (call, _) -> api.status(call))
                 .build();
     }
 

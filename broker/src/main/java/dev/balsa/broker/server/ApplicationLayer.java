@@ -54,6 +54,7 @@ record ApplicationLayer(
         PartitionPositions positions,
         ActivityHistory activity,
         TransactionLayer transactions,
+        BackupLayer backups,
         RequestObserver observer) {
     static ApplicationLayer of(
             BrokerContext context,
@@ -122,6 +123,7 @@ record ApplicationLayer(
         var activity = new ActivityHistory(brokerId, clock);
         var classicGroups = new ClassicGroupApi(groups, metadata, clock, access, interception);
         var faults = context.faults().api(brokerId, access);
+        var backups = BackupLayer.of(context, metadata, machines, control, controller, access);
         var api = new BrokerApi(
                 context.identity(),
                 new ProduceApi(
@@ -184,6 +186,7 @@ record ApplicationLayer(
                         threads.calls(),
                         access),
                 new MembershipApi(controller, control.health, threads.control(), threads.calls(), access),
+                backups.api(),
                 faults,
                 new GroupFaultApi(faults::authorize, groups, classicGroups, clock),
                 new SecurityApi(
@@ -191,6 +194,6 @@ record ApplicationLayer(
                 access,
                 new RelayClient(context.identity().clusterId(), control.relayChannels),
                 new MaintenanceApi(controller, control.recovery, leaders, access));
-        return new ApplicationLayer(api, memory, positions, activity, transactions, observer);
+        return new ApplicationLayer(api, memory, positions, activity, transactions, backups, observer);
     }
 }

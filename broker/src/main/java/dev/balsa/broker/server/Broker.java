@@ -48,6 +48,7 @@ public final class Broker implements AutoCloseable {
     private final StateMachines machines;
     private final ControlPlane control;
     private final BrokerApi api;
+    private final BackupLayer backups;
     private final AccessControl access;
     private final Listeners listeners;
     private final @Nullable BrokerMonitoring monitoring;
@@ -91,6 +92,7 @@ public final class Broker implements AutoCloseable {
                     control,
                     requests == null ? RequestObserver.NONE : requests);
             api = layer.api();
+            backups = layer.backups();
             access = layer.api().access();
             listeners = new Listeners(context, node, replication, control, layer);
             monitoring = requests == null
@@ -267,6 +269,7 @@ public final class Broker implements AutoCloseable {
             replication.elections.expectNewGroupsFrom(metadata.image().nextGroupId());
         }
         machines.tick(control.controller, ready);
+        backups.tick();
         listeners.tick(ready
                 && (monitoring == null
                         || monitoring

@@ -106,6 +106,7 @@ final class Listeners {
                 .addService(new PositionService(layer.positions()))
                 .addService(layer.transactions().peerService());
         control.peerServices.forEach(builder::addService);
+        layer.backups().peerServices().forEach(builder::addService);
         builder.intercept(control.callers);
         clientServices.forEach(service -> builder.addService(ClientListeners.forwarded(service, connections)));
         return GrpcServers.bind(context.faults().peers(builder), "peer.listener", endpoint);

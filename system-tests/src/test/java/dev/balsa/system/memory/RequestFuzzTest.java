@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.config.PortBlock;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
+import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
@@ -54,6 +55,7 @@ class RequestFuzzTest {
     private static final long PROGRESS_REQUESTS = 10_000;
 
     private static final List<ServiceDescriptor> SERVICES = List.of(
+            BackupServiceGrpc.getServiceDescriptor(),
             ClusterServiceGrpc.getServiceDescriptor(),
             FaultServiceGrpc.getServiceDescriptor(),
             FetchServiceGrpc.getServiceDescriptor(),

@@ -1,0 +1,43 @@
+package dev.balsa.broker.backup;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.routing.LeaderLookup;
+import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.controller.Controller;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.ObjectStoreFailures;
+import dev.balsa.broker.replication.time.ClusterClock;
+import dev.balsa.raft.runtime.MonotonicClock;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** What the controller's side of backups needs from its broker. */
+public record BackupDependencies(
+        Controller controller,
+        MetadataSource metadata,
+        LeaderLookup leaders,
+        BackupPeers peers,
+        ObjectStorage objects,
+        BrokerConfig config,
+        ControlThread thread,
+        MonotonicClock clock,
+        ClusterClock clusterClock,
+        Supplier<UUID> ids) {
+    String clusterId() {
+        return objects.keys().clusterId();
+    }
+
+    /** On the monotonic clock. */
+    long millisSince(long startNanos) {
+        return TimeUnit.NANOSECONDS.toMillis(clock.nanos() - startNanos);
+    }
+
+    /** Runs a task on the object store. The future completes on the control thread, and fails as a request does. */
+    <T> CompletableFuture<T> store(ObjectStorage.Pool pool, ObjectStorage.Task<T> task) {
+        return thread.adopt(objects.submit(pool, task))
+                .exceptionallyCompose(thrown -> Futures.failed(ObjectStoreFailures.of(thrown)));
+    }
+}

@@ -1,0 +1,189 @@
+package dev.balsa.broker.backup;
+
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.admin.BackupApi;
+import dev.balsa.broker.api.routing.ControllerRouter;
+import dev.balsa.broker.controller.CommandResult;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.metadata.BackupSchedule;
+import dev.balsa.broker.metadata.BackupState;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.v1.Backup;
+import dev.balsa.proto.v1.BackupJob;
+import dev.balsa.proto.v1.BackupJobKind;
+import dev.balsa.proto.v1.CancelRestoreResponse;
+import dev.balsa.proto.v1.CreateBackupRequest;
+import dev.balsa.proto.v1.GetBackupStatusResponse;
+import dev.balsa.proto.v1.ListBackupsResponse;
+import dev.balsa.proto.v1.RestoreBackupRequest;
+import dev.balsa.proto.v1.VerifyBackupRequest;
+import dev.balsa.proto.v1.VerifyBackupResponse;
+import java.util.Comparator;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Executes the requests of {@code backup.proto}. Any broker lists and verifies; the controller serves the rest. */
+public final class BackupRequests implements BackupApi.Operations {
+    private final BackupDependencies broker;
+    private final ControllerRouter controller;
+    private final JobSupervisor jobs;
+    private final Restores restores;
+    private final BackupCatalog catalog;
+
+    public BackupRequests(
+            BackupDependencies broker, ControllerRouter controller, JobSupervisor jobs, Restores restores) {
+        this.broker = broker;
+        this.controller = controller;
+        this.jobs = jobs;
+        this.restores = restores;
+        this.catalog = new BackupCatalog(broker);
+    }
+
+    @Override
+    public CompletableFuture<BackupJob> create(RequestContext context, CreateBackupRequest request) {
+        BackupJob job = BackupChanges.newJob(broker, request.getRequestId());
+        ControllerCommand command = new ControllerCommand.ChangeBackups(
+                image -> BackupChanges.start(image, job, /* isScheduled= */ false, request.getFull()));
+        // The listing shows that the store works.
+        return start(context, job, _ -> catalog.keys().thenApply(_ -> command));
+    }
+
+    @Override
+    public CompletableFuture<BackupJob> restore(RequestContext context, RestoreBackupRequest request) {
+        BackupJob job = BackupChanges.newJob(broker, request.getRequestId()).toBuilder()
+                .setBackupId(request.getBackupId())
+                .setKind(
+                        request.getTopic().isEmpty()
+                                ? BackupJobKind.BACKUP_JOB_KIND_RESTORE_CLUSTER
+                                : BackupJobKind.BACKUP_JOB_KIND_RESTORE_TOPIC)
+                .build();
+        return start(
+                context,
+                job,
+                image -> catalog.locate(request.getBackupId())
+                        .thenCompose(catalog::read)
+                        .thenApply(manifest -> StoredBackupJob.newBuilder()
+                                .setJob(job)
+                                .setRestore(request)
+                                .setManifest(manifest)
+                                .setFencedDirectories(image.fenced().size())
+                                .build())
+                        .thenCompose(stored -> restores.prepare(stored, image)));
+    }
+
+    @Override
+    public CompletableFuture<ListBackupsResponse> list() {
+        return catalog.listAll()
+                .thenApply(listing -> ListBackupsResponse.newBuilder()
+                        .addAllBackups(listing.backups().stream()
+                                .map(BackupManifest::getBackup)
+                                .sorted(Comparator.comparingLong(Backup::getCutTimeMs)
+                                        .reversed())
+                                .toList())
+                        .addAllProblems(listing.problems())
+                        .build());
+    }
+
+    @Override
+    public CompletableFuture<VerifyBackupResponse> verify(VerifyBackupRequest request) {
+        return Futures.attempt(() -> {
+            var page = new VerificationPage(request.getPageToken(), broker.clock());
+            return catalog.locate(request.getBackupId())
+                    .thenCompose(key -> broker.store(ObjectStorage.Pool.BACKUP, store -> page.verify(store, key)))
+                    // A backup that was deleted meanwhile is not a damaged one.
+                    .thenCompose(response -> response.getProblemsCount() == 0
+                            ? CompletableFuture.completedFuture(response)
+                            : catalog.locate(request.getBackupId()).thenApply(_ -> response));
+        });
+    }
+
+    @Override
+    public CompletableFuture<Void> delete(RequestContext context, String backupId) {
+        return change(context, image -> BackupChanges.cancel(image.backups(), backupId))
+                .thenCompose(_ -> {
+                    BackupState state = broker.metadata().image().backups();
+                    // A job can be cancelled while the store is down.
+                    if (state.jobs().stream()
+                                    .anyMatch(job -> job.getJob().getBackupId().equals(backupId) && !job.hasManifest())
+                            && state.deleted().contains(backupId)) {
+                        return CompletableFuture.completedFuture(null);
+                    }
+                    CompletableFuture<?> committed = state.deleted().contains(backupId)
+                            ? CompletableFuture.completedFuture(null)
+                            : commitDeletion(context, backupId);
+                    return committed.thenCompose(_ -> catalog.remove(backupId)).thenAccept(_ -> {});
+                });
+    }
+
+    @Override
+    public CompletableFuture<GetBackupStatusResponse> status(RequestContext context) {
+        return controller.read(context.timeoutNanos()).thenApply(image -> {
+            BackupSchedule schedule = BackupSchedule.of(image, broker.config());
+            var status = GetBackupStatusResponse.newBuilder()
+                    .setIntervalMs(schedule.intervalMs())
+                    .setKeep(schedule.keep())
+                    .setStoreUrl(broker.objects().url());
+            image.backups().jobs().forEach(job -> status.addJobs(jobs.withProgress(job.getJob())));
+            image.backups().latestBackup().ifPresent(status::setLatest);
+            return status.build();
+        });
+    }
+
+    @Override
+    public CompletableFuture<CancelRestoreResponse> cancelRestore(RequestContext context) {
+        return controller.read(context.timeoutNanos()).thenApply(_ -> CancelRestoreResponse.getDefaultInstance());
+    }
+
+    private CompletableFuture<CommandResult> commitDeletion(RequestContext context, String backupId) {
+        return catalog.locate(backupId)
+                .thenCompose(key -> key.equals(broker.objects().keys().manifest(backupId))
+                        ? catalog.listOwn()
+                        : Futures.failed(Failures.invalid("backup " + backupId
+                                + " belongs to another cluster; delete it there. If that cluster is gone, remove" + " "
+                                + key
+                                + " from the store, and after its last backup everything under clusters/<its id>/")))
+                .thenCompose(own -> change(context, image -> BackupChanges.delete(image.backups(), backupId, own)));
+    }
+
+    private CompletableFuture<CommandResult> change(RequestContext context, ControllerCommand.BackupChange change) {
+        return controller.submit(context, new ControllerCommand.ChangeBackups(change), context.timeoutNanos());
+    }
+
+    private CompletableFuture<BackupJob> start(
+            RequestContext context,
+            BackupJob job,
+            Function<MetadataImage, CompletableFuture<ControllerCommand>> prepare) {
+        return controller
+                .read(context.timeoutNanos())
+                .thenCompose(image -> broker.thread().start(() -> {
+                    if (image.backups().job(job.getJobId()).isPresent()) {
+                        return started(image, job);
+                    }
+                    image.backups().requireIdle();
+                    return prepare.apply(image)
+                            .thenCompose(command -> context.isCancelled()
+                                    ? Futures.failed(Failures.throttled("the request was cancelled during its checks"))
+                                    : controller.submit(context, command, context.timeoutNanos()))
+                            .thenCompose(_ -> started(broker.metadata().image(), job));
+                }));
+    }
+
+    private CompletableFuture<BackupJob> started(MetadataImage image, BackupJob requested) {
+        broker.thread().execute(jobs::tick);
+        BackupJob job = image.backups()
+                .job(requested.getJobId())
+                .map(StoredBackupJob::getJob)
+                .orElse(requested);
+        boolean isSame = job.getKind() == requested.getKind()
+                && (job.getKind() == BackupJobKind.BACKUP_JOB_KIND_BACKUP
+                        || job.getBackupId().equals(requested.getBackupId()));
+        return isSame
+                ? CompletableFuture.completedFuture(jobs.withProgress(job))
+                : Futures.failed(Failures.invalid("another request has used this request_id; choose a new one"));
+    }
+}

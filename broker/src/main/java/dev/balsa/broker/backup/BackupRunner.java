@@ -1,0 +1,218 @@
+package dev.balsa.broker.backup;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.controller.MetadataExport;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BackupSchedule;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.proto.internal.v1.BackupContents;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.PartitionBackupSummary;
+import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.proto.internal.v1.UploadedCapture;
+import dev.balsa.proto.v1.Backup;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Takes a backup: cuts until one cut is uploaded, commits its manifest, and then writes that to the store. */
+final class BackupRunner implements JobRunner {
+    /** Failed cuts delay commits for at most a quarter of the time. */
+    private static final int PAUSE_PER_HOLD = 3;
+
+    /** For errors that need an operator, unless they were a glitch. */
+    private static final int MAX_PERMANENT_FAILURES = 4;
+
+    private record Uploaded(BackupCut cut, BackupContents contents) {}
+
+    private final BackupDependencies broker;
+    private final RunningJob job;
+    private final BackupCatalog catalog;
+    private final String backupId;
+    private final String prefix;
+    private final Map<Long, UploadedCapture> captures = new HashMap<>();
+    private @Nullable BackupCut lastCut;
+    private @Nullable Uploaded uploaded;
+    private int permanentFailures;
+
+    BackupRunner(BackupDependencies broker, RunningJob job) {
+        this.broker = broker;
+        this.job = job;
+        this.catalog = new BackupCatalog(broker);
+        this.backupId = job.status().getBackupId();
+        this.prefix = broker.objects().keys().backupData(backupId);
+    }
+
+    @Override
+    public CompletableFuture<Void> run() {
+        if (permanentFailures >= MAX_PERMANENT_FAILURES) {
+            return abandon(job.status().getError());
+        }
+        if (job.isStalled()) {
+            return abandon("no progress for " + RunningJob.MAX_STALL.toMinutes() + " minutes: "
+                    + job.status().getError());
+        }
+        return catalog.listOwn().thenCompose(this::resume).whenComplete((_, thrown) -> {
+            boolean isPermanent = Futures.cause(thrown) instanceof FailureException e
+                    && (e.failure().reason() == ErrorReason.OBJECT_CORRUPT
+                            || e.failure().reason() == ErrorReason.OBJECT_STORE_NOT_CONFIGURED);
+            permanentFailures = isPermanent ? permanentFailures + 1 : 0;
+        });
+    }
+
+    @Override
+    public void stop() {
+        if (lastCut != null) {
+            lastCut.discard();
+        }
+    }
+
+    /** Returns the objects of a backup that belong to no partition. */
+    static List<StoredObject> clusterObjects(StoredObject contentsObject, BackupContents contents) {
+        return Stream.of(
+                        List.of(contentsObject, contents.getMetadata()),
+                        contents.getGroupsList(),
+                        contents.getTransactionsList())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    static List<PartitionBackupSummary> partitions(BackupContents contents) {
+        return contents.getTopicsList().stream()
+                .flatMap(topic -> topic.getPartitionsList().stream())
+                .toList();
+    }
+
+    private CompletableFuture<Void> resume(BackupCatalog.Listing own) {
+        Optional<BackupManifest> published = own.find(backupId);
+        if (published.isPresent()) {
+            return complete(published.get());
+        }
+        if (job.stored().hasManifest() || wasRecovered()) {
+            return publish();
+        }
+        CompletableFuture<Uploaded> data = uploaded == null
+                ? readParent(own).thenCompose(this::cutAndUpload)
+                : CompletableFuture.completedFuture(uploaded);
+        return data.thenCompose(result -> {
+                    uploaded = result;
+                    job.phase("writing the manifest");
+                    return broker.store(ObjectStorage.Pool.CONTROL, store -> writeContents(store, result, own));
+                })
+                // The first manifest stands, so that every controller writes the same bytes.
+                .thenCompose(manifest -> job.update(stored -> stored.hasManifest()
+                        ? stored
+                        : stored.toBuilder().setManifest(manifest).build()))
+                .thenCompose(_ -> publish());
+    }
+
+    /** A parent that is gone or damaged only makes the backup a full one. */
+    private CompletableFuture<BackupContents> readParent(BackupCatalog.Listing own) {
+        CompletableFuture<BackupContents> none = CompletableFuture.completedFuture(BackupContents.getDefaultInstance());
+        return own.find(job.stored().getParentId())
+                .map(parent -> broker.store(
+                        ObjectStorage.Pool.CONTROL,
+                        store -> StoredObjects.read(store, parent.getContents(), BackupContents.parser())))
+                .orElse(none)
+                .exceptionallyCompose(thrown -> Futures.failure(thrown).reason() == ErrorReason.OBJECT_CORRUPT
+                        ? none
+                        : CompletableFuture.failedFuture(thrown));
+    }
+
+    private CompletableFuture<Uploaded> cutAndUpload(BackupContents parent) {
+        long pauseMs = lastCut == null ? 0 : PAUSE_PER_HOLD * lastCut.holdMs();
+        var cut = new BackupCut(broker, job);
+        lastCut = cut;
+        return job.delay(pauseMs)
+                .thenCompose(_ -> cut.take())
+                .thenCompose(_ -> new CutUpload(broker, job, cut, parent, captures).run())
+                .whenComplete((_, _) -> cut.discard())
+                .thenApply(contents -> new Uploaded(cut, contents));
+    }
+
+    private BackupManifest writeContents(ObjectStore store, Uploaded data, BackupCatalog.Listing own)
+            throws IOException {
+        BackupCut cut = data.cut;
+        StoredObject metadata = StoredObjects.write(
+                store,
+                prefix + cut.id() + ".metadata",
+                MetadataExport.of(cut.image()).toByteArray());
+        BackupContents contents =
+                data.contents.toBuilder().setMetadata(metadata).build();
+        StoredObject root = StoredObjects.write(store, prefix + cut.id() + ".contents", contents.toByteArray());
+        List<PartitionBackupSummary> partitions = partitions(contents);
+        long sizeBytes = partitions.stream()
+                .mapToLong(PartitionBackupSummary::getSizeBytes)
+                .sum();
+        long uploadedBytes = partitions.stream()
+                .mapToLong(PartitionBackupSummary::getUploadedBytes)
+                .sum();
+        for (StoredObject object : clusterObjects(root, contents)) {
+            sizeBytes += object.getSizeBytes();
+            uploadedBytes += object.getKey().startsWith(prefix) ? object.getSizeBytes() : 0;
+        }
+        // The metadata version goes back in a forced recovery, and a listing lacks unreadable manifests.
+        long afterListed =
+                own.backups().isEmpty() ? 0 : own.backups().getFirst().getSequence() + 1;
+        return BackupManifest.newBuilder()
+                .setFormatVersion(StoredObjects.MANIFEST_VERSION)
+                .setContents(root)
+                .setSequence(Math.max(afterListed, cut.image().version()))
+                .setKeep(BackupSchedule.of(cut.image(), broker.config()).keep())
+                .setBackup(Backup.newBuilder()
+                        .setBackupId(backupId)
+                        .setClusterId(broker.clusterId())
+                        .setCutTimeMs(cut.timeMs())
+                        .setScheduled(job.stored().getScheduled())
+                        .setTopicCount(contents.getTopicsCount())
+                        .setPartitionCount(partitions.size())
+                        .setSizeBytes(sizeBytes)
+                        .setUploadedBytes(uploadedBytes)
+                        .setCommitHoldMs((int) cut.holdMs()))
+                .build();
+    }
+
+    private CompletableFuture<Void> publish() {
+        if (wasRecovered()) {
+            return abandon("a forced recovery interrupted the backup; take a new one");
+        }
+        BackupManifest manifest = job.stored().getManifest();
+        return catalog.publish(manifest).thenCompose(_ -> complete(manifest));
+    }
+
+    /** The job may have ended in the lost part of the metadata log, and its objects may have been deleted. */
+    private boolean wasRecovered() {
+        return broker.metadata().image().fenced().size() != job.stored().getFencedDirectories();
+    }
+
+    private CompletableFuture<Void> complete(BackupManifest manifest) {
+        Backup backup = manifest.getBackup();
+        job.progress(
+                "finishing",
+                backup.getSizeBytes(),
+                backup.getSizeBytes(),
+                backup.getPartitionCount(),
+                backup.getPartitionCount());
+        return job.complete(
+                new ControllerCommand.ChangeBackups(image -> image.backups().withLatest(Optional.of(manifest))));
+    }
+
+    /** An upload of the manifest may still arrive, when the garbage collector has deleted what it names. */
+    private CompletableFuture<Void> abandon(String error) {
+        return job.fail(
+                error,
+                new ControllerCommand.ChangeBackups(
+                        image -> image.backups().running().orElseThrow().hasManifest()
+                                ? image.backups().withDeleted(backupId)
+                                : image.backups()));
+    }
+}

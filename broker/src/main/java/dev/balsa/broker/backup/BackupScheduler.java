@@ -1,0 +1,133 @@
+package dev.balsa.broker.backup;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.metadata.BackupSchedule;
+import dev.balsa.broker.metadata.BackupState;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.v1.BackupJob;
+import dev.balsa.proto.v1.BackupJobState;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Between jobs, the active controller starts scheduled backups, deletes the expired ones, and aligns the metadata with
+ * the store's manifests, which a forced recovery or an operator can leave different. Control thread only.
+ */
+public final class BackupScheduler {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupScheduler.class);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long REVIEW_INTERVAL_MS = 600_000;
+    private static final long REVIEW_RETRY_MS = 10_000;
+    private static final long FAILED_BACKUP_RETRY_MS = 600_000;
+    private static final int MAX_DELETIONS = 32;
+
+    /** What a review of the manifests rests on. */
+    private record Basis(int term, long revision, BackupSchedule schedule) {}
+
+    private final BackupDependencies broker;
+    private final BackupCatalog catalog;
+    private Future<?> work = CompletableFuture.completedFuture(null);
+    private @Nullable Basis reviewed;
+    private long reviewedNanos;
+    private boolean hasReviewFailed;
+
+    public BackupScheduler(BackupDependencies broker) {
+        this.broker = broker;
+        this.catalog = new BackupCatalog(broker);
+    }
+
+    public void tick() {
+        MetadataImage image = broker.metadata().image();
+        if (broker.controller().leadingTerm() == 0
+                || !work.isDone()
+                || image.featureLevel() < FeatureLevel.OBJECT_STORAGE
+                || image.backups().running().isPresent()) {
+            return;
+        }
+        Basis basis = basis(image);
+        ClusterTime now = broker.clusterClock().now();
+        long reviewAfterMs = hasReviewFailed ? REVIEW_RETRY_MS : REVIEW_INTERVAL_MS;
+        if (!broker.objects().url().isEmpty()
+                && (!basis.equals(reviewed) || broker.millisSince(reviewedNanos) >= reviewAfterMs)) {
+            work = broker.thread().adopt(review(basis, image.backups())).whenComplete((_, thrown) -> {
+                if (thrown != null && !hasReviewFailed) {
+                    LOG.info(
+                            "Cannot look for expired backups yet: {}",
+                            Futures.failure(thrown).message());
+                }
+                hasReviewFailed = thrown != null;
+                reviewed = basis;
+                reviewedNanos = broker.clock().nanos();
+            });
+        } else if (image.backups().scheduledAtMs() > now.plausibleUntilMs()) {
+            work = change(basis, current -> current.backups().withScheduledAt(now.stampMs()));
+        } else if (isDue(image.backups(), basis.schedule, now)
+                && !image.topics().keySet().stream().allMatch(TopicName::isInternal)) {
+            // Backups of an empty cluster would block a restore into it, and replace backups that have data.
+            BackupJob job = BackupChanges.newJob(broker, "");
+            work = change(
+                    basis,
+                    current -> BackupChanges.start(current, job, /* isScheduled= */ true, /* isFull= */ false)
+                            .withScheduledAt(now.stampMs()));
+        }
+    }
+
+    static boolean isDue(BackupState state, BackupSchedule schedule, ClusterTime now) {
+        boolean hasFailed = state.jobs().stream()
+                .filter(StoredBackupJob::getScheduled)
+                .limit(1)
+                .anyMatch(job -> job.getJob().getState() == BackupJobState.BACKUP_JOB_STATE_FAILED);
+        long intervalMs = hasFailed ? Math.min(schedule.intervalMs(), FAILED_BACKUP_RETRY_MS) : schedule.intervalMs();
+        return intervalMs > 0 && now.expiryMs(intervalMs) - state.scheduledAtMs() >= intervalMs;
+    }
+
+    /** A change leads to another review, which removes the manifests. */
+    private CompletableFuture<Void> review(Basis basis, BackupState state) {
+        return catalog.listOwn()
+                .thenCompose(own -> broker.thread()
+                        .inBatches(own.leftovers(), 1, catalog::remove)
+                        .thenCompose(_ -> {
+                            BackupState after =
+                                    pruned(state.withLatest(own.newest(state)), basis.schedule.expired(own.backups()));
+                            return after.equals(state)
+                                    ? CompletableFuture.completedFuture(null)
+                                    : change(basis, _ -> after);
+                        }));
+    }
+
+    /** Deletes the oldest ones, and few enough for the metadata to remember them all. */
+    private static BackupState pruned(BackupState state, List<BackupManifest> expired) {
+        BackupState after = state;
+        for (BackupManifest manifest : expired.reversed().subList(0, Math.min(expired.size(), MAX_DELETIONS))) {
+            after = after.withDeleted(manifest.getBackup().getBackupId());
+        }
+        return after;
+    }
+
+    /** Has no effect if the basis has changed. */
+    private CompletableFuture<Void> change(Basis basis, ControllerCommand.BackupChange change) {
+        var command = new ControllerCommand.ChangeBackups(
+                image -> basis(image).equals(basis) ? change.apply(image) : image.backups());
+        return broker.controller()
+                .submit(command, broker.clock().nanos() + TIMEOUT_NANOS)
+                .thenAccept(_ -> {});
+    }
+
+    private Basis basis(MetadataImage image) {
+        return new Basis(
+                broker.controller().leadingTerm(),
+                image.backups().revision(),
+                BackupSchedule.of(image, broker.config()));
+    }
+}

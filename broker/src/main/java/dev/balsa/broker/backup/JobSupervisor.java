@@ -1,0 +1,95 @@
+package dev.balsa.broker.backup;
+
+import dev.balsa.broker.objectstore.ObjectStoreFailures;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.v1.BackupJob;
+import dev.balsa.proto.v1.BackupJobKind;
+import dev.balsa.proto.v1.BackupJobState;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the job in the metadata log while this broker is the active controller. */
+public final class JobSupervisor {
+    private static final Logger LOG = LoggerFactory.getLogger(JobSupervisor.class);
+    private static final long MIN_BACKOFF_MS = 100;
+    private static final long MAX_BACKOFF_MS = 2_000;
+
+    private record Active(RunningJob job, JobRunner runner) {}
+
+    private final BackupDependencies broker;
+    private final Restores restores;
+    private volatile @Nullable Active active;
+
+    public JobSupervisor(BackupDependencies broker, Restores restores) {
+        this.broker = broker;
+        this.restores = restores;
+    }
+
+    /** Call it periodically, on the control thread. */
+    public void tick() {
+        Active previous = active;
+        if (previous != null) {
+            if (previous.job.isActive()) {
+                return;
+            }
+            active = null;
+            previous.runner.stop();
+            BackupJob job = previous.job.stored().getJob();
+            switch (job.getState()) {
+                case BACKUP_JOB_STATE_COMPLETE -> LOG.info("{} is complete", name(job));
+                case BACKUP_JOB_STATE_FAILED -> LOG.warn("{} has failed: {}", name(job), job.getError());
+                default -> LOG.info("{} is left to the next active controller", name(job));
+            }
+        }
+        int term = broker.controller().leadingTerm();
+        Optional<StoredBackupJob> stored = broker.metadata().image().backups().running();
+        if (term != 0 && stored.isPresent()) {
+            var job = new RunningJob(
+                    stored.get(), term, broker.controller(), broker.metadata(), broker.thread(), broker.clock());
+            var started =
+                    new Active(job, stored.get().hasRestore() ? restores.runner(job) : new BackupRunner(broker, job));
+            active = started;
+            LOG.info("{} is running", name(job.status()));
+            run(started, MIN_BACKOFF_MS);
+        }
+    }
+
+    /** Adds what only the active controller's memory has. Thread-safe. */
+    BackupJob withProgress(BackupJob stored) {
+        Active current = active;
+        BackupJob live = current == null ? stored : current.job.status();
+        return stored.getState() == BackupJobState.BACKUP_JOB_STATE_RUNNING
+                        && live.getJobId().equals(stored.getJobId())
+                ? live
+                : stored;
+    }
+
+    private void run(Active current, long backoffMs) {
+        if (!current.equals(active)) {
+            return;
+        }
+        RunningJob job = current.job;
+        var _ = broker.thread()
+                .adopt(job.read().thenCompose(_ -> current.runner.run()))
+                .whenComplete((_, thrown) -> {
+                    tick();
+                    if (thrown != null && job.isActive()) {
+                        String cause = ObjectStoreFailures.of(thrown).message();
+                        if (!cause.equals(job.status().getError())) {
+                            LOG.info("{} is retrying: {}", name(job.status()), cause);
+                        }
+                        job.retrying(cause);
+                    }
+                    long nextMs = thrown == null ? MIN_BACKOFF_MS : Math.min(2 * backoffMs, MAX_BACKOFF_MS);
+                    broker.thread().schedule(() -> run(current, nextMs), TimeUnit.MILLISECONDS.toNanos(nextMs));
+                });
+    }
+
+    private static String name(BackupJob job) {
+        return (job.getKind() == BackupJobKind.BACKUP_JOB_KIND_BACKUP ? "Backup " : "The restore of backup ")
+                + job.getBackupId();
+    }
+}

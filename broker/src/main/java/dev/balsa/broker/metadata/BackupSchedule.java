@@ -1,0 +1,41 @@
+package dev.balsa.broker.metadata;
+
+import dev.balsa.broker.config.BrokerConfig;
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * The options of scheduled backups. Those set at run time override this broker's configuration file.
+ *
+ * @param intervalMs 0 if there is no schedule
+ * @param isKeepCommitted whether {@code keep} is from the metadata log, and so the same on every broker
+ */
+public record BackupSchedule(long intervalMs, int keep, boolean isKeepCommitted) {
+    public static BackupSchedule of(MetadataImage image, BrokerConfig config) {
+        String interval = image.configs(ConfigScope.CLUSTER).get(BrokerKeys.BACKUP_INTERVAL_MS.name());
+        String keep = image.configs(ConfigScope.CLUSTER).get(BrokerKeys.BACKUP_KEEP.name());
+        return new BackupSchedule(
+                interval == null ? config.get(BrokerKeys.BACKUP_INTERVAL_MS) : Long.parseLong(interval),
+                keep == null ? config.get(BrokerKeys.BACKUP_KEEP) : Integer.parseInt(keep),
+                keep != null);
+    }
+
+    /**
+     * Returns the scheduled backups that enough newer ones have replaced. One broker's file cannot shorten the life
+     * that a backup was taken with.
+     *
+     * @param backups of one cluster, newest first
+     */
+    public List<BackupManifest> expired(List<BackupManifest> backups) {
+        List<BackupManifest> scheduled = backups.stream()
+                .filter(manifest -> intervalMs > 0 && manifest.getBackup().getScheduled())
+                .toList();
+        return IntStream.range(keep, scheduled.size())
+                .filter(newer ->
+                        isKeepCommitted || newer >= scheduled.get(newer).getKeep())
+                .mapToObj(scheduled::get)
+                .toList();
+    }
+}
