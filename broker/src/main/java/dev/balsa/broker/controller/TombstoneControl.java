@@ -31,9 +31,7 @@ final class TombstoneControl {
                 case MetadataRecord.TopicConfigured configured -> image.topic(configured.topicId());
                 default -> null;
             };
-            if (topic == null
-                    || !topic.hasRemoteStorage()
-                    || image.tieredTopics().contains(topic.id())) {
+            if (topic == null || !topic.isTiered() || image.tieredTopics().contains(topic.id())) {
                 continue;
             }
             if (image.tieredTopics().size() < image.topics().size() + MAX_TOMBSTONES) {

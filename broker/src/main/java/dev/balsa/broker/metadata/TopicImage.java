@@ -33,11 +33,6 @@ public record TopicImage(
         }
     }
 
-    /** Whether {@code remote.storage.enable} is set. */
-    public boolean hasRemoteStorage() {
-        return Boolean.parseBoolean(configs.get(TopicOption.REMOTE_STORAGE_ENABLE.key()));
-    }
-
     TopicImage withPartition(PartitionImage added) {
         if (added.partition() != partitions.size()) {
             throw new IllegalStateException("partition " + added.partition() + " of topic " + name + " follows "

@@ -2,12 +2,32 @@ package dev.balsa.broker.objectstore;
 
 import dev.balsa.log.RemoteSegment;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Names the objects of one cluster. A cluster writes and deletes only keys that contain its own id. */
 public record ObjectKeys(String clusterId) {
     /** The manifests of all clusters, so that one short listing finds every backup. */
     public static final String MANIFESTS = "backups/";
+
+    private static final Pattern SEGMENT = Pattern.compile(
+            "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})/(\\d{1,9})/\\d{20}-(00\\d{18})-[-0-9a-f]+\\.(?:log|idx)");
+
+    /** What the key of a tiered object says about its records. */
+    public record SegmentKey(UUID topicId, int partition, long nextOffset) {}
+
+    /** Returns empty unless the key is that of a tiered object of this cluster. */
+    public Optional<SegmentKey> parseSegment(String key) {
+        Matcher parts = SEGMENT.matcher(key.startsWith(topics()) ? key.substring(topics().length()) : "");
+        return parts.matches()
+                ? Optional.of(new SegmentKey(
+                        UUID.fromString(parts.group(1)),
+                        Integer.parseInt(parts.group(2)),
+                        Long.parseLong(parts.group(3))))
+                : Optional.empty();
+    }
 
     public String manifest(String backupId) {
         return MANIFESTS + clusterId + "/" + backupId + ".manifest";

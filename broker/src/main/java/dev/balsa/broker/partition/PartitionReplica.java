@@ -376,6 +376,11 @@ public final class PartitionReplica implements TransactionParticipant {
                 failed);
     }
 
+    /** As {@link PartitionLog#deletedOffset}. */
+    public long deletedOffset() {
+        return Math.min(log.deletedOffset(), log.storedOffset());
+    }
+
     /** As {@link ReadPath#remoteAppendTimeMs}. */
     public void remoteAppendTimeMs(long offset, Consumer<OptionalLong> found) {
         group.execute(() -> found.accept(reads.remoteAppendTimeMs(offset)));

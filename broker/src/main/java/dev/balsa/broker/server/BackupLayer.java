@@ -10,6 +10,7 @@ import dev.balsa.broker.backup.BackupParticipant;
 import dev.balsa.broker.backup.BackupRequests;
 import dev.balsa.broker.backup.BackupScheduler;
 import dev.balsa.broker.backup.ControlThread;
+import dev.balsa.broker.backup.GarbageCollector;
 import dev.balsa.broker.backup.JobRunner;
 import dev.balsa.broker.backup.JobSupervisor;
 import dev.balsa.broker.backup.Restores;
@@ -20,6 +21,7 @@ import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.backup.PartitionCaptures;
 import dev.balsa.broker.peer.BackupClient;
 import dev.balsa.broker.peer.BackupPeerService;
+import dev.balsa.broker.peer.LogStartService;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import io.grpc.BindableService;
 import java.util.List;
@@ -31,7 +33,8 @@ record BackupLayer(
         List<BindableService> peerServices,
         BackupParticipant participant,
         JobSupervisor jobs,
-        BackupScheduler scheduler) {
+        BackupScheduler scheduler,
+        GarbageCollector collector) {
     static BackupLayer of(
             BrokerContext context,
             MetadataSource metadata,
@@ -68,13 +71,15 @@ record BackupLayer(
                 return () -> job.fail("this version cannot restore backups");
             }
         };
+        var logStarts = new LogStartService(context.identity(), machines.replicas, control.peerChannels);
         var jobs = new JobSupervisor(dependencies, restores);
         return new BackupLayer(
                 new BackupApi(new BackupRequests(dependencies, controller, jobs, restores), access),
-                List.of(new BackupPeerService(context.identity(), participant)),
+                List.of(logStarts, new BackupPeerService(context.identity(), participant)),
                 participant,
                 jobs,
-                new BackupScheduler(dependencies));
+                new BackupScheduler(dependencies),
+                new GarbageCollector(dependencies, logStarts));
     }
 
     /** Control thread only. */
@@ -82,5 +87,6 @@ record BackupLayer(
         participant.tick();
         jobs.tick();
         scheduler.tick();
+        collector.tick();
     }
 }

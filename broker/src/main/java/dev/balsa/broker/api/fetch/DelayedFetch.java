@@ -10,7 +10,6 @@ import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.ReplicaView;
 import dev.balsa.broker.partition.fetch.CommitWaiter;
-import dev.balsa.broker.partition.fetch.RemoteCache;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.ArrayList;
@@ -27,10 +26,13 @@ import org.jspecify.annotations.Nullable;
  * One long-polling fetch. It reads the pending partitions. If that yields too few bytes, it waits for commits, and then
  * reads the partitions that have changed. Each step starts the next, so only one thread is active at a time.
  *
- * <p>Tiered records never delay others. A fetch that has nothing else waits for their download, even beyond its own
- * maximum wait, and reports an error if the object store is too slow.
+ * <p>Tiered records never delay others. A fetch that has nothing else waits for their download as it does for commits.
+ * If it is no long poll, it waits briefly and then reports an error, since its client may take silence for the end.
  */
 final class DelayedFetch {
+    /** How long a fetch without a maximum wait may wait for the object store. */
+    static final long DOWNLOAD_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final PartitionRouter router;
     private final MonotonicClock clock;
     private final Quotas.Meter meter;
@@ -49,7 +51,7 @@ final class DelayedFetch {
     /** Set if the principal stayed over its quota for half of the timeout. The response is then empty. */
     private boolean isThrottled;
 
-    /** When the partitions that are still waiting for the object store fail; empty if they do not delay the response. */
+    /** When the partitions that are waiting for the object store fail; empty if they return no records instead. */
     private OptionalLong downloadDeadlineNanos;
 
     DelayedFetch(
@@ -73,7 +75,9 @@ final class DelayedFetch {
         long timeoutNanos = context.timeoutNanos(request.timeoutMs());
         long now = clock.nanos();
         this.deadlineNanos = now + timeoutNanos;
-        this.downloadDeadlineNanos = OptionalLong.of(now + Math.min(RemoteCache.MAX_WAIT_NANOS, timeoutNanos * 3 / 4));
+        this.downloadDeadlineNanos = request.maxWaitMs() > 0
+                ? OptionalLong.empty()
+                : OptionalLong.of(now + Math.min(DOWNLOAD_WAIT_NANOS, timeoutNanos * 3 / 4));
         this.waitUntilNanos = now + Math.min(TimeUnit.MILLISECONDS.toNanos(request.maxWaitMs()), timeoutNanos);
     }
 
@@ -195,7 +199,7 @@ final class DelayedFetch {
         }
         long nowNanos = clock.nanos();
         boolean isDownloading = reads.stream().anyMatch(read -> read.download() != null);
-        long untilNanos = isDownloading ? downloadDeadlineNanos.orElse(nowNanos) : waitUntilNanos;
+        long untilNanos = isDownloading ? downloadDeadlineNanos.orElse(waitUntilNanos) : waitUntilNanos;
         long missingBytes = (isDownloading ? 1 : Math.clamp(request.minBytes(), 1, maxResponseBytes)) - fetchedBytes;
         if (isDownloading && missingBytes > 0 && downloadDeadlineNanos.isPresent() && nowNanos - untilNanos >= 0) {
             reads.stream().filter(read -> read.download() != null).forEach(read -> read.failure = slowStore(read));

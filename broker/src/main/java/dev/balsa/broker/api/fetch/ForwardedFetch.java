@@ -129,9 +129,8 @@ final class ForwardedFetch {
                 .toList();
         track(reads);
         orFail(Futures.all(reads).thenAccept(responses -> {
-            // A leader that is downloading ends the poll by itself, with records or an error.
             boolean isStalled = responses.stream().anyMatch(response -> response.isStalled(request));
-            int waitMs = isStalled ? downloadWaitMs() : waitMs();
+            int waitMs = isStalled && request.maxWaitMs() == 0 ? downloadWaitMs() : waitMs();
             long missingBytes = (isStalled ? 1 : minBytes())
                     - responses.stream().mapToLong(Response::sizeBytes).sum();
             if (isLast
@@ -265,7 +264,7 @@ final class ForwardedFetch {
 
     private int downloadWaitMs() {
         return (int) TimeUnit.NANOSECONDS.toMillis(
-                Math.clamp(deadlineNanos - clock.nanos() - LAST_READ_NANOS, 0, READ_TIMEOUT_NANOS));
+                Math.clamp(deadlineNanos - clock.nanos() - LAST_READ_NANOS, 0, DelayedFetch.DOWNLOAD_WAIT_NANOS));
     }
 
     private int waitMs() {

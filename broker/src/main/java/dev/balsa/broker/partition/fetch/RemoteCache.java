@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * blocks before using them. Read-ahead gets at most half of the memory. Thread-safe and non-blocking.
  */
 public final class RemoteCache {
-    /** How long a request waits for a download, which continues for its retry. */
-    public static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
+    /** How long a lookup waits for a download, which continues for its retry. */
+    static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     static final int MAX_READ_AHEAD = 32;
 
