@@ -40,7 +40,7 @@ class JsonTest {
         "BackupDescription, backupId clusterId cutTimeMs scheduled topicCount partitionCount sizeBytes uploadedBytes"
                 + " commitHoldMs",
         "BackupJob, jobId kind state backupId startTimeMs phase doneBytes totalBytes donePartitions totalPartitions"
-                + " error",
+                + " error warnings",
         "BackupListing, backups problems",
         "BackupStatus, storeUrl intervalMs keep latest jobs",
         "BackupVerification, backupId checkedObjects checkedBytes totalBytes problems",

@@ -34,6 +34,10 @@ final class ReportMessages {
                 .setClockJumpMs(report.expiry().clock().jumpMs())
                 .setClockJumpRemainingMs(report.expiry().clock().remainingMs())
                 .setRetentionPaused(report.expiry().isRetentionPaused())
+                .setStoreFailure(report.store().failure())
+                .setStoreCorruptReplicas(report.store().corruptReplicas())
+                .setStoreCorruptObject(report.store().corruptObject())
+                .setBackupOverdue(report.store().isBackupOverdue())
                 .setSlowness(report.conditions().slowness());
         report.conditions().diskFullInMs().ifPresent(wire::setDiskFullInMs);
         report.conditions().certificateRemainingMs().ifPresent(wire::setCertificateRemainingMs);
@@ -109,6 +113,11 @@ final class ReportMessages {
                                 wire.getClockSkewMs(), wire.getClockJumpMs(), wire.getClockJumpRemainingMs()),
                         wire.getRetentionPaused()),
                 conditions(wire),
+                new BrokerReport.Store(
+                        wire.getStoreFailure(),
+                        wire.getStoreCorruptReplicas(),
+                        wire.getStoreCorruptObject(),
+                        wire.getBackupOverdue()),
                 replicas);
     }
 

@@ -12,6 +12,7 @@ import dev.balsa.broker.http.metrics.ConditionMetrics;
 import dev.balsa.broker.http.metrics.ExpiryMetrics;
 import dev.balsa.broker.http.metrics.GroupMetrics;
 import dev.balsa.broker.http.metrics.MetricSource;
+import dev.balsa.broker.http.metrics.ObjectStoreMetrics;
 import dev.balsa.broker.http.metrics.PartitionMetrics;
 import dev.balsa.broker.http.metrics.RequestMetrics;
 import dev.balsa.broker.http.metrics.StorageMetrics;
@@ -94,6 +95,7 @@ final class BrokerMonitoring {
                 requests,
                 storage,
                 new CleanerMetrics(machines.cleaner),
+                new ObjectStoreMetrics(control.objectStore),
                 new ExpiryMetrics(machines::expiry),
                 new ClientMetrics(
                         layer.memory(), () -> (int) control.connections.usage().used()),

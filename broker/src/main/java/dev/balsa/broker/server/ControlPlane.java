@@ -11,6 +11,7 @@ import dev.balsa.broker.cluster.health.BrokerInspector;
 import dev.balsa.broker.cluster.health.ConditionMonitor;
 import dev.balsa.broker.cluster.health.HealthChecker;
 import dev.balsa.broker.cluster.health.LogStartPoller;
+import dev.balsa.broker.cluster.health.ObjectStoreMonitor;
 import dev.balsa.broker.cluster.recovery.ClusterRecovery;
 import dev.balsa.broker.cluster.recovery.LocalRecovery;
 import dev.balsa.broker.cluster.replica.DiskMonitor;
@@ -66,6 +67,7 @@ final class ControlPlane {
     final ConnectionBudget connections;
     final HttpCallBudget httpCalls;
     final ConditionMonitor conditions;
+    final ObjectStoreMonitor objectStore;
     final BrokerSession session;
     final HealthChecker health;
     final LogStartPoller logStarts;
@@ -190,6 +192,12 @@ final class ControlPlane {
                 machines.replicas,
                 reports,
                 replication.host::wakeListeners);
+        objectStore = new ObjectStoreMonitor(
+                context.objects(),
+                metadata,
+                machines.replicas,
+                context.settings().config(),
+                context.clusterClock());
         var sources = new BrokerInspector.Sources(
                 storage.self(),
                 metadata,
@@ -203,6 +211,7 @@ final class ControlPlane {
                 () -> machines.cleaner.stats().failures(),
                 machines::expiry,
                 conditions::conditions,
+                objectStore::report,
                 BrokerSettings.TICK_MS);
         var inspector = new BrokerInspector(sources, reports, threads.control(), clock);
         health = new HealthChecker(

@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
             ScheduleCommand.class,
             VerifyCommand.class,
             RestoreCommand.class,
+            CancelRestoreCommand.class,
             DeleteCommand.class
         })
 public final class BackupCommand {}

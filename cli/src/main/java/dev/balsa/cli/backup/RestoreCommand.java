@@ -3,9 +3,12 @@ package dev.balsa.cli.backup;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.Units;
 import dev.balsa.cli.Waiting;
 import dev.balsa.client.admin.BackupJob;
 import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -49,19 +52,32 @@ final class RestoreCommand extends AdminCommand {
             description = "Replicas per partition (default: as in the backup, and at most the number of brokers).")
     private int replicationFactor;
 
+    @Option(
+            names = "--config",
+            paramLabel = "KEY=VALUE",
+            description =
+                    "Option to set on every restored topic. Records keep their age, so retention.ms=-1 saves those of an old backup.")
+    private Map<String, String> configs = new LinkedHashMap<>();
+
     @Option(names = "--yes", description = "Skip the confirmation prompt.")
     private boolean yes;
 
     @Override
     protected void run() throws IOException {
         BackupJob job = start();
+        job.warnings().forEach(warning -> terminal.progress("warning: " + warning));
         new JobWatcher(admin().backups()::status, job).follow(waiting, terminal);
     }
 
     private BackupJob start() throws IOException {
         if (topic != null && !topic.isEmpty()) {
             return admin().backups()
-                    .restoreTopic(backupId, topic, newName == null ? topic : newName, replicationFactor);
+                    .restoreTopic(
+                            backupId,
+                            topic,
+                            newName == null ? topic : newName,
+                            replicationFactor,
+                            Units.expand(configs));
         }
         if (topic != null || newName != null) {
             throw new CommandFailure(ExitCode.USAGE, "the topic to restore is not named", "--topic TOPIC");
@@ -69,6 +85,6 @@ final class RestoreCommand extends AdminCommand {
         if (!yes) {
             terminal.confirm("Restore all of backup " + backupId + ", including its users, ACLs and options?", "--yes");
         }
-        return admin().backups().restoreCluster(backupId, replicationFactor);
+        return admin().backups().restoreCluster(backupId, replicationFactor, Units.expand(configs));
     }
 }

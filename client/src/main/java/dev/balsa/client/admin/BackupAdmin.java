@@ -4,6 +4,7 @@ import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJobKind;
 import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.proto.v1.BackupServiceGrpc;
+import dev.balsa.proto.v1.CancelRestoreRequest;
 import dev.balsa.proto.v1.CreateBackupRequest;
 import dev.balsa.proto.v1.DeleteBackupRequest;
 import dev.balsa.proto.v1.GetBackupStatusRequest;
@@ -13,6 +14,8 @@ import dev.balsa.proto.v1.RestoreBackupRequest;
 import dev.balsa.proto.v1.VerifyBackupRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -55,8 +58,15 @@ public final class BackupAdmin {
      * @param replicationFactor 0 for each topic's own, or the number of brokers if that is lower
      */
     public BackupJob restoreCluster(String backupId, int replicationFactor) {
-        return startRestore(
-                RestoreBackupRequest.newBuilder().setBackupId(backupId).setReplicationFactor(replicationFactor));
+        return restoreCluster(backupId, replicationFactor, Map.of());
+    }
+
+    /** Also sets options on every restored topic, such as a longer retention: records keep their age. */
+    public BackupJob restoreCluster(String backupId, int replicationFactor, Map<String, String> configs) {
+        return startRestore(RestoreBackupRequest.newBuilder()
+                .setBackupId(backupId)
+                .setReplicationFactor(replicationFactor)
+                .putAllConfigs(configs));
     }
 
     /**
@@ -67,6 +77,12 @@ public final class BackupAdmin {
      * @throws IllegalArgumentException if the topic is empty
      */
     public BackupJob restoreTopic(String backupId, String topic, String newName, int replicationFactor) {
+        return restoreTopic(backupId, topic, newName, replicationFactor, Map.of());
+    }
+
+    /** Also sets options on the restored topic, such as a longer retention: records keep their age. */
+    public BackupJob restoreTopic(
+            String backupId, String topic, String newName, int replicationFactor, Map<String, String> configs) {
         if (topic.isEmpty()) {
             throw new IllegalArgumentException("the name of the topic to restore is empty");
         }
@@ -74,7 +90,8 @@ public final class BackupAdmin {
                 .setBackupId(backupId)
                 .setTopic(topic)
                 .setNewName(newName)
-                .setReplicationFactor(replicationFactor));
+                .setReplicationFactor(replicationFactor)
+                .putAllConfigs(configs));
     }
 
     private BackupJob startRestore(RestoreBackupRequest.Builder request) {
@@ -82,6 +99,17 @@ public final class BackupAdmin {
         request.setRequestId(UUID.randomUUID().toString());
         return job(calls.call(BackupServiceGrpc.getRestoreBackupMethod(), request.build())
                 .getJob());
+    }
+
+    /**
+     * Ends the running restore and deletes the topics that it has created.
+     *
+     * @return empty if no restore was running, which is also the case if a lost attempt of this call has ended it
+     */
+    public Optional<BackupJob> cancelRestore() {
+        var response =
+                calls.call(BackupServiceGrpc.getCancelRestoreMethod(), CancelRestoreRequest.getDefaultInstance());
+        return response.hasJob() ? Optional.of(job(response.getJob())) : Optional.empty();
     }
 
     /** Returns the recent jobs and the schedule. Does not use the object store. */
@@ -164,7 +192,8 @@ public final class BackupAdmin {
                 message.getTotalBytes(),
                 message.getDonePartitions(),
                 message.getTotalPartitions(),
-                message.getError());
+                message.getError(),
+                message.getWarningsList());
     }
 
     private static BackupJob.Kind kind(BackupJobKind kind) {

@@ -1,11 +1,14 @@
 package dev.balsa.client.admin;
 
+import java.util.List;
+
 /**
  * A backup or restore. Its progress can decrease when a step is repeated, and the totals are 0 until they are known.
  *
  * @param startTimeMs Unix time
  * @param phase the current step, for display
  * @param error why the job failed or, while it runs, why it is retrying; otherwise empty
+ * @param warnings how the result of a restore differs from the original, or is about to
  */
 public record BackupJob(
         String jobId,
@@ -18,7 +21,12 @@ public record BackupJob(
         long totalBytes,
         int donePartitions,
         int totalPartitions,
-        String error) {
+        String error,
+        List<String> warnings) {
+    public BackupJob {
+        warnings = List.copyOf(warnings);
+    }
+
     /** What a job does. */
     public enum Kind {
         BACKUP,

@@ -151,9 +151,9 @@ class CommandLineTest {
     private void backups() {
         String id = field(json("backup create"), "backup_id");
         all("backup list", "backup status --wait", "backup verify " + id);
-        json("backup restore " + id + " --topic a --as c");
+        json("backup restore " + id + " --topic a --as c --config remote.storage.enable=true");
         assertEquals(List.of("c0", "c1", "c2"), offsets("c --from earliest --until-end"));
-        json("topic alter c --config remote.storage.enable=true");
+        assertEquals("false", field(json("backup cancel-restore"), "cancelled"));
         contains(text("topic describe c"), "REMOTE SIZE");
         contains(text("backup schedule --every 6h --keep 3"), "every 6h, keeping 3");
         all("backup schedule --off", "backup status --wait", "topic delete c --yes");

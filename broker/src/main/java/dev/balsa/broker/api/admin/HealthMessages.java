@@ -28,6 +28,9 @@ final class HealthMessages {
                 .setPartitions(health.partitions().size())
                 .setHealthy(health.isHealthy());
         for (PartitionHealth partition : health.partitions()) {
+            if (health.image().backups().isRestoring(partition.id().topic())) {
+                continue;
+            }
             if (!partition.hasLeader()) {
                 response.addLeaderless(CommonMessages.target(partition.id()));
             }

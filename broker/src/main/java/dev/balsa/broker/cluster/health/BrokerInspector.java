@@ -62,6 +62,7 @@ public final class BrokerInspector {
             Supplier<List<String>> compactionFailures,
             Supplier<BrokerReport.Expiry> expiry,
             Supplier<BrokerConditions> conditions,
+            Supplier<BrokerReport.Store> store,
             long tickMs) {}
 
     private final Sources sources;
@@ -191,6 +192,7 @@ public final class BrokerInspector {
                     sources.compactionFailures().get(),
                     sources.expiry().get(),
                     sources.conditions().get(),
+                    sources.store().get(),
                     replicas);
         }
     }

@@ -27,6 +27,7 @@ public record BrokerReport(
         List<String> compactionFailures,
         Expiry expiry,
         BrokerConditions conditions,
+        Store store,
         Map<RaftGroupId, Replica> replicas) {
     /** The value of an index, offset, duration or broker id that is not known. */
     public static final int UNKNOWN = -1;
@@ -51,6 +52,17 @@ public record BrokerReport(
      */
     public record Expiry(MajorityClock.Status clock, boolean isRetentionPaused) {
         public static final Expiry NORMAL = new Expiry(new MajorityClock.Status(0, 0, 0), false);
+    }
+
+    /**
+     * The broker's view of the object store.
+     *
+     * @param failure why it cannot use the store; empty if it can, or if the cluster does not need the store
+     * @param corruptReplicas the replicas whose reads have met a missing or corrupt object
+     * @param corruptObject the message of the first of them; empty if there is none
+     */
+    public record Store(String failure, int corruptReplicas, String corruptObject, boolean isBackupOverdue) {
+        public static final Store NORMAL = new Store("", 0, "", false);
     }
 
     /**

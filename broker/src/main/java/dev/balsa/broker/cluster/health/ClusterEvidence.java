@@ -70,7 +70,7 @@ record ClusterEvidence(
     }
 
     /**
-     * Returns the evidence for each Raft group.
+     * Returns the evidence for each Raft group that should be serving.
      *
      * @param name a topic; empty selects all, and the metadata log
      */
@@ -81,6 +81,7 @@ record ClusterEvidence(
         }
         image.topics().values().stream()
                 .filter(topic -> name.isEmpty() || name.equals(topic.name()))
+                .filter(topic -> !image.backups().isRestoring(topic.name()))
                 .flatMap(topic -> topic.partitions().stream())
                 .forEach(partition ->
                         groups.put(partition.group(), group(partition.group(), image.targetReplicas(partition))));
@@ -140,9 +141,13 @@ record ClusterEvidence(
             }
             problems.addBroker(report, reports.keySet());
         }
-        problems.addUnavailable(partitions);
+        List<PartitionHealth> inService = partitions.stream()
+                .filter(partition -> !image.backups().isRestoring(partition.id().topic()))
+                .toList();
+        problems.addUnavailable(inService);
         problems.addReplicas(
-                Stream.concat(Stream.of(controller), partitions.stream()).toList());
+                Stream.concat(Stream.of(controller), inService.stream()).toList());
+        var store = new ObjectStoreFindings(image.backups(), reports, controller.leaderId(), inService);
         return new ClusterHealth(
                 image,
                 controller,
@@ -150,8 +155,13 @@ record ClusterEvidence(
                         .map(broker -> broker(broker, controller, partitions))
                         .toList(),
                 partitions,
-                problems.toList(),
-                Stream.concat(ProblemList.warnings(reports.values()).stream(), differingDefaults())
+                Stream.concat(problems.toList().stream(), store.problems().stream())
+                        .toList(),
+                Stream.of(
+                                ProblemList.warnings(reports.values()).stream(),
+                                differingDefaults(),
+                                store.warnings().stream())
+                        .flatMap(part -> part)
                         .toList());
     }
 

@@ -77,7 +77,13 @@ public record ClusterHealth(
         DISK_FILLING,
         CERTIFICATE_EXPIRING,
         CERTIFICATE_EXPIRED,
-        BROKER_SLOW
+        BROKER_SLOW,
+        OBJECT_STORE_UNAVAILABLE,
+        OBJECT_CORRUPT,
+        UPLOAD_LAG,
+        BACKUP_FAILED,
+        BACKUP_OVERDUE,
+        RESTORE_RUNNING
     }
 
     /**

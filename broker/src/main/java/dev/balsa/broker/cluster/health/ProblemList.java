@@ -202,7 +202,7 @@ final class ProblemList {
         };
     }
 
-    private static String names(List<PartitionId> partitions) {
+    static String names(List<PartitionId> partitions) {
         String named = partitions.stream()
                 .sorted(Comparator.comparing(
                         id -> TopicName.isInternal(id.topic()) || id.topic().equals(MetadataGroup.TOPIC)))

@@ -88,6 +88,20 @@ public enum Metric {
             Type.COUNTER, "Bytes that compaction has read, written, or copied from other brokers.", "operation"),
     LOG_CLEANER_BACKLOG_OFFSETS(Type.GAUGE, "Offsets of this broker's replicas that are due for compaction."),
     LOG_CLEANER_FAILED_REPLICAS(Type.GAUGE, "Replicas whose last compaction attempt failed. The broker retries them."),
+    OBJECT_STORE_REQUESTS(Type.COUNTER, "Requests to the object store."),
+    OBJECT_STORE_ERRORS(Type.COUNTER, "Requests to the object store that failed or timed out."),
+    OBJECT_STORE_BYTES(Type.COUNTER, "Bytes read from or written to the object store.", "operation"),
+    OBJECT_STORE_UNAVAILABLE(
+            Type.GAUGE, "1 while tiered topics or backups need the object store and this node cannot use it."),
+    TIERED_REMOTE_BYTES(
+            Type.GAUGE, "Size of the segments in the object store, for the partitions that this broker leads."),
+    TIERED_UPLOAD_LAG_BYTES(Type.GAUGE, "Size of the closed segments that this broker has yet to upload."),
+    TIERED_UPLOAD_LAG_SECONDS(
+            Type.GAUGE, "The longest time that a closed segment has been waiting for this broker to upload it."),
+    TIERED_CORRUPT_REPLICAS(Type.GAUGE, "Replicas whose reads have met a missing or corrupt object."),
+    BACKUP_AGE_SECONDS(Type.GAUGE, "Time since the cut of the cluster's newest backup. +Inf if it has none."),
+    BACKUP_FAILED(Type.GAUGE, "1 from a failed backup until the next one completes."),
+    BACKUP_OVERDUE(Type.GAUGE, "1 if no backup has completed for twice backup.interval.ms plus five minutes."),
     CLOCK_SKEW_SECONDS(
             Type.GAUGE, "How far the system clock is ahead of the majority of the nodes; negative if it is behind."),
     CLOCK_JUMP_SECONDS(Type.GAUGE, "A jump of the majority's clocks that expiry does not follow yet, or 0."),

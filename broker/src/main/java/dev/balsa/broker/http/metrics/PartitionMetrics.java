@@ -89,6 +89,9 @@ public final class PartitionMetrics implements MetricSource {
         int underReplicated = 0;
         int reassigning = 0;
         for (PartitionAssignment assignment : image.partitions().values()) {
+            if (image.backups().isRestoring(assignment.topic())) {
+                continue;
+            }
             PartitionImage partition = assignment.partition();
             ReplicaStats local = replicas.get(partition.group());
             leaderless += hasLeader(partition, local) ? 0 : 1;

@@ -6,14 +6,20 @@ import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import com.google.re2j.Pattern;
 import dev.balsa.broker.cluster.health.BrokerReport.Progress;
 import dev.balsa.broker.cluster.health.PartitionHealth.Availability;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.partition.common.TieringStatus;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.v1.BackupJobKind;
+import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
+import dev.balsa.testing.Copy;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -82,6 +88,7 @@ class ClusterEvidenceTest {
                         new ArrayList<>(),
                         BrokerReport.Expiry.NORMAL,
                         BrokerConditions.NONE,
+                        BrokerReport.Store.NORMAL,
                         new TreeMap<>(Map.of(RaftGroupId.METADATA, FOLLOWER, GROUP, FOLLOWER))));
     }
 
@@ -102,6 +109,7 @@ class ClusterEvidenceTest {
                         List.of(),
                         BrokerReport.Expiry.NORMAL,
                         BrokerConditions.NONE,
+                        BrokerReport.Store.NORMAL,
                         report(id.brokerId()).replicas()));
     }
 
@@ -135,6 +143,79 @@ class ClusterEvidenceTest {
                 Stream.of(prefixes).map(prefix -> Pattern.quote(prefix) + ".*"),
                 health.problems().stream().map(ClusterHealth.Problem::message));
         assertEquals(prefixes.length == 0, health.isHealthy());
+    }
+
+    private void assertWarnings(ClusterHealth.Kind... kinds) {
+        assertEquals(
+                List.of(kinds),
+                evidence(Map.of()).verdict().warnings().stream()
+                        .map(ClusterHealth.Problem::kind)
+                        .toList());
+    }
+
+    private void reportStore(int broker, BrokerReport.Store store) {
+        reports.put(
+                broker, Copy.of(report(broker)).with(BrokerReport::store, store).build());
+    }
+
+    private void reportTiering(long localStartOffset, long lagMs) {
+        var tiering = Copy.of(TieringStatus.NONE)
+                .with(TieringStatus::remoteSegments, 1)
+                .with(TieringStatus::localStartOffset, localStartOffset)
+                .with(TieringStatus::uploadLagMs, lagMs)
+                .build();
+        report(1)
+                .replicas()
+                .computeIfPresent(
+                        GROUP,
+                        (_, replica) -> Copy.of(replica)
+                                .with(BrokerReport.Replica::tiering, tiering)
+                                .build());
+    }
+
+    @Test
+    void unavailableStoreIsAProblemOnlyIfItHasTheOnlyCopy() {
+        reportStore(1, new BrokerReport.Store("timed out", 0, "", false));
+        reportTiering(0, 1_000);
+        assertProblems();
+        assertWarnings(ClusterHealth.Kind.OBJECT_STORE_UNAVAILABLE);
+        reportTiering(5, 3_600_000);
+        assertProblems("broker 1 cannot use the object store, so reads of tiered records fail: timed out");
+        assertWarnings(ClusterHealth.Kind.UPLOAD_LAG);
+    }
+
+    @Test
+    void corruptObject() {
+        reportStore(2, new BrokerReport.Store("", 1, "k is missing", false));
+        assertProblems("broker 2 cannot read all tiered records");
+    }
+
+    @Test
+    void activeControllerDecidesWhetherABackupIsOverdue() {
+        var overdue = new BrokerReport.Store("", 0, "", true);
+        reportStore(2, overdue);
+        assertWarnings();
+        reportStore(1, overdue);
+        assertWarnings(ClusterHealth.Kind.BACKUP_OVERDUE);
+    }
+
+    @Test
+    void restoreExplainsOnlyItsOwnPartitions() throws FailureException {
+        reports.values().forEach(report -> report.replicas().remove(GROUP));
+        startRestore(BackupJobKind.BACKUP_JOB_KIND_RESTORE_CLUSTER, "");
+        assertProblems("the cluster is being restored");
+        startRestore(BackupJobKind.BACKUP_JOB_KIND_RESTORE_TOPIC, "t");
+        assertProblems();
+        assertWarnings(ClusterHealth.Kind.RESTORE_RUNNING);
+        startRestore(BackupJobKind.BACKUP_JOB_KIND_RESTORE_TOPIC, "other");
+        assertLeaderless(Availability.ELECTING);
+    }
+
+    private void startRestore(BackupJobKind kind, String topic) throws FailureException {
+        var job = StoredBackupJob.newBuilder();
+        job.getJobBuilder().setKind(kind).setState(BackupJobState.BACKUP_JOB_STATE_RUNNING);
+        job.getRestoreBuilder().setTopic(topic);
+        image.apply(new MetadataRecord.BackupsChanged(BackupState.INITIAL.started(job.build())));
     }
 
     @Test

@@ -1,0 +1,120 @@
+package dev.balsa.broker.cluster.health;
+
+import dev.balsa.broker.cluster.health.ClusterHealth.Kind;
+import dev.balsa.broker.cluster.health.ClusterHealth.Problem;
+import dev.balsa.broker.metadata.BackupState;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.v1.BackupJob;
+import dev.balsa.proto.v1.BackupJobKind;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+
+/**
+ * The part of a health verdict that concerns tiered storage and backups. Whatever keeps clients from reading records
+ * is a problem; the rest are warnings.
+ */
+final class ObjectStoreFindings {
+    private static final Duration MAX_UPLOAD_LAG = Duration.ofMinutes(10);
+
+    private final List<Problem> problems = new ArrayList<>();
+    private final List<Problem> warnings = new ArrayList<>();
+
+    /** @param controllerId the active controller, whose options decide the schedule */
+    ObjectStoreFindings(
+            BackupState backups,
+            SortedMap<Integer, BrokerReport> reports,
+            int controllerId,
+            List<PartitionHealth> partitions) {
+        reports.forEach(this::addBroker);
+        addUploads(partitions);
+        new BackupHealth(backups)
+                .failure()
+                .ifPresent(job -> warn(
+                        Kind.BACKUP_FAILED,
+                        "backup " + job.getBackupId() + " has failed (" + job.getError()
+                                + "); correct the cause and run `balsa backup create`"));
+        BrokerReport controller = reports.get(controllerId);
+        if (controller != null && controller.store().isBackupOverdue()) {
+            warn(
+                    Kind.BACKUP_OVERDUE,
+                    "no backup has completed for two intervals of the schedule; see `balsa backup status`");
+        }
+        backups.running()
+                .map(StoredBackupJob::getJob)
+                .filter(job -> job.getKind() != BackupJobKind.BACKUP_JOB_KIND_BACKUP)
+                .ifPresent(this::addRestore);
+    }
+
+    List<Problem> problems() {
+        return problems;
+    }
+
+    List<Problem> warnings() {
+        return warnings;
+    }
+
+    private void addBroker(int id, BrokerReport report) {
+        BrokerReport.Store store = report.store();
+        if (!store.failure().isEmpty()) {
+            boolean readsFail = report.replicas().values().stream()
+                    .anyMatch(replica -> replica.tiering().remoteSegments() > 0
+                            && replica.tiering().localStartOffset() > replica.logStartOffset());
+            (readsFail ? problems : warnings)
+                    .add(new Problem(
+                            Kind.OBJECT_STORE_UNAVAILABLE,
+                            id,
+                            "broker " + id + " cannot use the object store, so "
+                                    + (readsFail ? "reads of tiered records fail: " : "uploads and backups fail: ")
+                                    + store.failure()));
+        }
+        if (store.corruptReplicas() > 0) {
+            problems.add(new Problem(
+                    Kind.OBJECT_CORRUPT,
+                    id,
+                    "broker " + id + " cannot read all tiered records of " + store.corruptReplicas()
+                            + " partitions; the first error is: " + store.corruptObject()));
+        }
+    }
+
+    private void addUploads(List<PartitionHealth> partitions) {
+        List<PartitionHealth> lagging = partitions.stream()
+                .filter(partition -> partition.tiering().uploadLagMs() > MAX_UPLOAD_LAG.toMillis()
+                        || !partition.tiering().error().isEmpty())
+                .toList();
+        if (lagging.isEmpty()) {
+            return;
+        }
+        long bytes = lagging.stream()
+                .mapToLong(partition -> partition.tiering().uploadLagBytes())
+                .sum();
+        String cause = lagging.stream()
+                .map(partition -> partition.tiering().error())
+                .filter(error -> !error.isEmpty())
+                .findFirst()
+                .orElse("uploads are more than " + MAX_UPLOAD_LAG.toMinutes()
+                        + " min behind; check the bandwidth to the object store");
+        warn(
+                Kind.UPLOAD_LAG,
+                "segments of "
+                        + ProblemList.names(
+                                lagging.stream().map(PartitionHealth::id).toList()) + " stay on the local disks ("
+                        + (bytes >> 20) + " MiB to upload): " + cause);
+    }
+
+    /** The restore of one topic takes nothing from the clients of the others. */
+    private void addRestore(BackupJob job) {
+        boolean isTopic = job.getKind() == BackupJobKind.BACKUP_JOB_KIND_RESTORE_TOPIC;
+        (isTopic ? warnings : problems)
+                .add(new Problem(
+                        Kind.RESTORE_RUNNING,
+                        BrokerReport.UNKNOWN,
+                        (isTopic ? "a topic" : "the cluster") + " is being restored from backup " + job.getBackupId()
+                                + " and serves no clients yet; see `balsa backup status`"));
+    }
+
+    private void warn(Kind kind, String message) {
+        warnings.add(new Problem(kind, BrokerReport.UNKNOWN, message));
+    }
+}
