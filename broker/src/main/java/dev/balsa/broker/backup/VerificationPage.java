@@ -79,20 +79,23 @@ final class VerificationPage {
     private void verify(ObjectStore store, List<StoredObject> first, List<PartitionBackupSummary> partitions)
             throws IOException {
         long startNanos = clock.nanos();
-        int reads = 0;
-        for (; section <= partitions.size(); section++, object = 0) {
-            List<StoredObject> objects = section == 0 ? first : objectsOf(store, partitions.get(section - 1));
-            for (; object < objects.size(); reads++) {
-                if (reads == MAX_READS || (reads > 0 && clock.nanos() - startNanos > MAX_NANOS)) {
-                    response.setNextPageToken(section + "-" + object + "-" + position + "-" + checksum.getValue() + "-"
-                            + response.getCheckedObjects() + "-" + response.getCheckedBytes());
-                    return;
-                }
-                if (readNext(store, objects.get(object))) {
-                    response.setCheckedObjects(response.getCheckedObjects() + 1);
-                    object++;
-                    position = 0;
-                    checksum.reset();
+        List<StoredObject> objects = null;
+        for (int reads = 0; section <= partitions.size(); reads++) {
+            if (reads == MAX_READS || (reads > 0 && clock.nanos() - startNanos > MAX_NANOS)) {
+                response.setNextPageToken(section + "-" + object + "-" + position + "-" + checksum.getValue() + "-" + response.getCheckedObjects() + "-" + response.getCheckedBytes());
+                return;
+            }
+            if (objects == null) {
+                objects = section == 0 ? first : objectsOf(store, partitions.get(section - 1));
+            }
+            if (object >= objects.size() || readNext(store, objects.get(object))) {
+                response.setCheckedObjects(response.getCheckedObjects() + 1);
+                position = 0;
+                checksum.reset();
+                if (++object >= objects.size()) {
+                    section++;
+                    object = 0;
+                    objects = null;
                 }
             }
         }
@@ -105,6 +108,7 @@ final class VerificationPage {
                     .getObjectsList());
         } catch (ObjectStoreException e) {
             report(partition.getDescription(), e);
+objects.clear();
         }
         return objects;
     }
@@ -134,11 +138,7 @@ final class VerificationPage {
     }
 
     private void report(StoredObject damaged, ObjectStoreException e) throws ObjectStoreException {
-        ObjectProblem problem = BackupCatalog.problem(damaged.getKey(), e);
-        if (response.getProblemsList().stream()
-                .noneMatch(known -> known.getKey().equals(damaged.getKey()))) {
-            response.addProblems(problem);
-        }
+        response.addProblems(BackupCatalog.problem(damaged.getKey(), e));
     }
 
     /** {@link CRC32C} cannot be seeded, so this runs it backwards to find the four bytes that have the value. */

@@ -1,0 +1,119 @@
+package dev.balsa.broker.server;
+
+import dev.balsa.proto.v1.BackupServiceGrpc;
+import dev.balsa.client.BalsaException;
+import dev.balsa.proto.v1.CreateBackupRequest;
+import dev.balsa.proto.v1.FindTransactionCoordinatorRequest;
+import java.util.stream.IntStream;
+import java.util.List;
+import java.util.Map;
+import dev.balsa.testing.MemoryObjectStore;
+import dev.balsa.client.admin.NewTopic;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import java.util.Objects;
+import dev.balsa.client.admin.OffsetTarget;
+import java.nio.file.Path;
+import dev.balsa.raft.RaftGroupId;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import dev.balsa.proto.v1.TransactionServiceGrpc;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import dev.balsa.client.admin.BackupDescription;
+import dev.balsa.client.admin.BackupJob;
+import dev.balsa.client.admin.BackupVerification;
+import dev.balsa.client.admin.ConfigAdmin;
+import org.junit.jupiter.api.function.Executable;
+
+/** Backups of real brokers in this process. */
+class BackupClusterTest extends RecoveryFixture {
+    private static final int PARTITIONS = 3;
+
+    private final MemoryObjectStore store = new MemoryObjectStore();
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void continuesAfterTheControllerIsKilled() throws Exception {
+        startCluster(3);
+        admin.groups().resetOffsets("readers", List.of("orders"), List.of(), new OffsetTarget.Latest(), false);
+        TransactionServiceGrpc.newBlockingStub(brokers.channel(1)).findTransactionCoordinator(FindTransactionCoordinatorRequest.newBuilder().setTransactionalId("writer").build());
+        BackupJob job = startStuckBackup();
+        int controller = Objects.requireNonNull(brokers.broker(1).leaderships().leadership(RaftGroupId.METADATA)).brokerId();
+
+        kill(controller);
+        store.setDown(false);
+
+        BackupDescription backup = finish(job);
+        assertEquals(PARTITIONS, backup.partitionCount());
+        BackupVerification verification = admin.backups().verify(backup.backupId(), _ -> {});
+        assertEquals(List.of(), verification.problems());
+        assertEquals(backup.sizeBytes(), verification.checkedBytes());
+    }
+
+    @Test
+    void sharesCancelsDeletesAndSchedulesBackups() throws Exception {
+        startCluster(1);
+        BackupDescription first = finish(admin.backups().create());
+        BackupDescription second = finish(admin.backups().create());
+        assertTrue(second.uploadedBytes() < first.uploadedBytes() / 10, second.toString());
+        assertEquals(List.of(second, first), admin.backups().list().backups());
+
+        BackupJob stuck = startStuckBackup();
+        assertRejected("BACKUP_IN_PROGRESS", admin.backups()::create);
+        assertRejected("BACKUP_IN_PROGRESS", () -> admin.backups().delete(second.backupId()));
+        var repeated = CreateBackupRequest.newBuilder().setRequestId(stuck.jobId()).build();
+        assertEquals(stuck.backupId(), BackupServiceGrpc.newBlockingStub(brokers.channel(1)).createBackup(repeated).getJob().getBackupId());
+        store.setDown(true);
+        admin.backups().delete(stuck.backupId());
+        assertEquals(BackupJob.State.FAILED, current(stuck).state());
+        store.setDown(false);
+
+        admin.backups().delete(second.backupId());
+        assertEquals(first, admin.backups().status().latest());
+        assertRejected("BACKUP_NOT_FOUND", () -> admin.backups().verify(second.backupId(), _ -> {}));
+        assertRejected("INVALID_REQUEST", () -> admin.backups().delete("../" + first.backupId()));
+        store.put(new ObjectKeys("other").manifest("foreign"), new byte[9]);
+        assertRejected("INVALID_REQUEST", () -> admin.backups().delete("foreign"));
+        assertEquals(1, admin.backups().list().problems().size());
+
+        brokers.stop(1);
+        start(1);
+        assertEquals(3, admin.backups().status().jobs().size());
+        admin.configs().alter(ConfigAdmin.Scope.BROKER, "", Map.of("backup.interval.ms", "3600000"), List.of());
+        await().until(() -> admin.backups().list().backups().getFirst().scheduled());
+    }
+
+    private void startCluster(int size) throws Exception {
+        int[] ids = IntStream.rangeClosed(1, size).toArray();
+        connect(new LocalBrokers(directory, size, size).objectStore(store), ids);
+        start(ids);
+        BrokerCalls.awaitReady(brokers);
+        admin.createTopic(new NewTopic("orders", PARTITIONS, size));
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            BrokerCalls.produceWithRetry(brokers, 1, "orders", partition, "x".repeat(20_000));
+        }
+    }
+
+    private BackupJob startStuckBackup() {
+        store.setFaults(call -> call.operation() == MemoryObjectStore.Operation.PUT && call.key().contains("backup-data") ? MemoryObjectStore.Outcome.FAIL : MemoryObjectStore.Outcome.SUCCEED);
+        BackupJob job = admin.backups().create();
+        await().until(() -> current(job), retrying -> retrying.error().contains("failed to PUT"));
+        return job;
+    }
+
+    private BackupDescription finish(BackupJob job) {
+        await().until(() -> current(job), ended -> ended.state() == BackupJob.State.COMPLETE);
+        return Objects.requireNonNull(admin.backups().status().latest());
+    }
+
+    private BackupJob current(BackupJob job) {
+        return admin.backups().status().job(job.jobId()).orElseThrow();
+    }
+
+    private static void assertRejected(String reason, Executable call) {
+        assertEquals(reason, assertThrows(BalsaException.class, call).reason());
+    }
+}
