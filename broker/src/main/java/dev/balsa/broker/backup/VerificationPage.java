@@ -10,7 +10,6 @@ import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.PartitionBackup;
 import dev.balsa.proto.internal.v1.PartitionBackupSummary;
 import dev.balsa.proto.internal.v1.StoredObject;
-import dev.balsa.proto.v1.ObjectProblem;
 import dev.balsa.proto.v1.VerifyBackupResponse;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.io.IOException;
@@ -82,7 +81,8 @@ final class VerificationPage {
         List<StoredObject> objects = null;
         for (int reads = 0; section <= partitions.size(); reads++) {
             if (reads == MAX_READS || (reads > 0 && clock.nanos() - startNanos > MAX_NANOS)) {
-                response.setNextPageToken(section + "-" + object + "-" + position + "-" + checksum.getValue() + "-" + response.getCheckedObjects() + "-" + response.getCheckedBytes());
+                response.setNextPageToken(section + "-" + object + "-" + position + "-" + checksum.getValue() + "-"
+                        + response.getCheckedObjects() + "-" + response.getCheckedBytes());
                 return;
             }
             if (objects == null) {
@@ -108,7 +108,7 @@ final class VerificationPage {
                     .getObjectsList());
         } catch (ObjectStoreException e) {
             report(partition.getDescription(), e);
-objects.clear();
+            objects.clear();
         }
         return objects;
     }

@@ -1,25 +1,27 @@
 package dev.balsa.broker.backup;
 
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.concurrent.atomic.AtomicLong;
-import dev.balsa.proto.internal.v1.BackupContents;
-import dev.balsa.proto.internal.v1.BackupManifest;
-import org.junit.jupiter.api.BeforeEach;
-import dev.balsa.broker.error.FailureException;
-import java.io.IOException;
-import java.util.List;
-import dev.balsa.testing.MemoryObjectStore;
-import dev.balsa.log.io.ObjectStoreException;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.balsa.proto.internal.v1.PartitionBackup;
-import dev.balsa.proto.internal.v1.StoredObject;
-import dev.balsa.broker.objectstore.StoredObjects;
-import org.junit.jupiter.api.Test;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.log.io.ObjectStoreException;
+import dev.balsa.proto.internal.v1.BackupContents;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.PartitionBackup;
+import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.testing.MemoryObjectStore;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 class VerificationPageTest {
     private static final String MANIFEST = "backups/cluster/id.manifest";
     private static final int LARGE_BYTES = (8 << 20) + 5;
@@ -33,11 +35,21 @@ class VerificationPageTest {
 
     @BeforeEach
     void writeBackup() throws IOException {
-        var partition = PartitionBackup.newBuilder().addObjects(write("large", LARGE_BYTES)).addObjects(write("small", 10));
-        var contents = BackupContents.newBuilder().setMetadata(write("metadata", 0)).addGroups(write("groups", 10)).addTransactions(write("transactions", 10));
-        contents.addTopicsBuilder().addPartitionsBuilder().setDescription(StoredObjects.write(store, "description", partition.build().toByteArray()));
-        StoredObject root = StoredObjects.write(store, "contents", contents.build().toByteArray());
-        StoredObjects.writeManifest(store, MANIFEST, BackupManifest.newBuilder().setContents(root).build());
+        var partition = PartitionBackup.newBuilder()
+                .addObjects(write("large", LARGE_BYTES))
+                .addObjects(write("small", 10));
+        var contents = BackupContents.newBuilder()
+                .setMetadata(write("metadata", 0))
+                .addGroups(write("groups", 10))
+                .addTransactions(write("transactions", 10));
+        contents.addTopicsBuilder()
+                .addPartitionsBuilder()
+                .setDescription(StoredObjects.write(
+                        store, "description", partition.build().toByteArray()));
+        StoredObject root =
+                StoredObjects.write(store, "contents", contents.build().toByteArray());
+        StoredObjects.writeManifest(
+                store, MANIFEST, BackupManifest.newBuilder().setContents(root).build());
     }
 
     @Test
@@ -60,7 +72,8 @@ class VerificationPageTest {
 
     @Test
     void anOutageIsAnErrorAndNoProblemOfTheBackup() {
-        store.setFaults(call -> call.key().equals("small") ? MemoryObjectStore.Outcome.FAIL : MemoryObjectStore.Outcome.SUCCEED);
+        store.setFaults(call ->
+                call.key().equals("small") ? MemoryObjectStore.Outcome.FAIL : MemoryObjectStore.Outcome.SUCCEED);
         assertThrows(ObjectStoreException.class, this::damagedKeys);
     }
 
@@ -72,7 +85,8 @@ class VerificationPageTest {
         List<String> keys = new ArrayList<>();
         String token = "";
         do {
-            var page = new VerificationPage(token, () -> nanos.addAndGet(TimeUnit.MINUTES.toNanos(1))).verify(store, MANIFEST);
+            var page = new VerificationPage(token, () -> nanos.addAndGet(TimeUnit.MINUTES.toNanos(1)))
+                    .verify(store, MANIFEST);
             page.getProblemsList().forEach(problem -> keys.add(problem.getKey()));
             token = page.getNextPageToken();
             pages++;

@@ -1,30 +1,31 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.proto.v1.BackupServiceGrpc;
-import dev.balsa.client.BalsaException;
-import dev.balsa.proto.v1.CreateBackupRequest;
-import dev.balsa.proto.v1.FindTransactionCoordinatorRequest;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.util.Map;
-import dev.balsa.testing.MemoryObjectStore;
-import dev.balsa.client.admin.NewTopic;
-import dev.balsa.broker.objectstore.ObjectKeys;
-import java.util.Objects;
-import dev.balsa.client.admin.OffsetTarget;
-import java.nio.file.Path;
-import dev.balsa.raft.RaftGroupId;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import dev.balsa.proto.v1.TransactionServiceGrpc;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.client.BalsaException;
 import dev.balsa.client.admin.BackupDescription;
 import dev.balsa.client.admin.BackupJob;
 import dev.balsa.client.admin.BackupVerification;
 import dev.balsa.client.admin.ConfigAdmin;
+import dev.balsa.client.admin.NewTopic;
+import dev.balsa.client.admin.OffsetTarget;
+import dev.balsa.proto.v1.BackupServiceGrpc;
+import dev.balsa.proto.v1.CreateBackupRequest;
+import dev.balsa.proto.v1.FindTransactionCoordinatorRequest;
+import dev.balsa.proto.v1.TransactionServiceGrpc;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.testing.MemoryObjectStore;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Backups of real brokers in this process. */
 class BackupClusterTest extends RecoveryFixture {
@@ -39,9 +40,13 @@ class BackupClusterTest extends RecoveryFixture {
     void continuesAfterTheControllerIsKilled() throws Exception {
         startCluster(3);
         admin.groups().resetOffsets("readers", List.of("orders"), List.of(), new OffsetTarget.Latest(), false);
-        TransactionServiceGrpc.newBlockingStub(brokers.channel(1)).findTransactionCoordinator(FindTransactionCoordinatorRequest.newBuilder().setTransactionalId("writer").build());
+        TransactionServiceGrpc.newBlockingStub(brokers.channel(1))
+                .findTransactionCoordinator(FindTransactionCoordinatorRequest.newBuilder()
+                        .setTransactionalId("writer")
+                        .build());
         BackupJob job = startStuckBackup();
-        int controller = Objects.requireNonNull(brokers.broker(1).leaderships().leadership(RaftGroupId.METADATA)).brokerId();
+        int controller = Objects.requireNonNull(brokers.broker(1).leaderships().leadership(RaftGroupId.METADATA))
+                .brokerId();
 
         kill(controller);
         store.setDown(false);
@@ -64,8 +69,14 @@ class BackupClusterTest extends RecoveryFixture {
         BackupJob stuck = startStuckBackup();
         assertRejected("BACKUP_IN_PROGRESS", admin.backups()::create);
         assertRejected("BACKUP_IN_PROGRESS", () -> admin.backups().delete(second.backupId()));
-        var repeated = CreateBackupRequest.newBuilder().setRequestId(stuck.jobId()).build();
-        assertEquals(stuck.backupId(), BackupServiceGrpc.newBlockingStub(brokers.channel(1)).createBackup(repeated).getJob().getBackupId());
+        var repeated =
+                CreateBackupRequest.newBuilder().setRequestId(stuck.jobId()).build();
+        assertEquals(
+                stuck.backupId(),
+                BackupServiceGrpc.newBlockingStub(brokers.channel(1))
+                        .createBackup(repeated)
+                        .getJob()
+                        .getBackupId());
         store.setDown(true);
         admin.backups().delete(stuck.backupId());
         assertEquals(BackupJob.State.FAILED, current(stuck).state());
@@ -98,7 +109,10 @@ class BackupClusterTest extends RecoveryFixture {
     }
 
     private BackupJob startStuckBackup() {
-        store.setFaults(call -> call.operation() == MemoryObjectStore.Operation.PUT && call.key().contains("backup-data") ? MemoryObjectStore.Outcome.FAIL : MemoryObjectStore.Outcome.SUCCEED);
+        store.setFaults(call -> call.operation() == MemoryObjectStore.Operation.PUT
+                        && call.key().contains("backup-data")
+                ? MemoryObjectStore.Outcome.FAIL
+                : MemoryObjectStore.Outcome.SUCCEED);
         BackupJob job = admin.backups().create();
         await().until(() -> current(job), retrying -> retrying.error().contains("failed to PUT"));
         return job;
