@@ -114,7 +114,7 @@ class OptionsTest {
                 "zstd",
                 "cleanup.policy",
                 "delete,compact",
-                "remote.storage.enable",
+                "remote.log.delete.on.disable",
                 "true"));
         Config config = describe(create("declared", options));
         options.forEach((name, value) -> assertEquals(

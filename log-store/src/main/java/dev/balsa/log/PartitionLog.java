@@ -14,7 +14,7 @@ import java.util.List;
  * where they say so.
  */
 public interface PartitionLog extends GroupLog {
-    /** The log start offset. */
+    /** The offset of the oldest local record: the log start offset, unless older records are tiered. */
     long startOffset();
 
     /** The size of the segments and compacted files. */
@@ -58,8 +58,9 @@ public interface PartitionLog extends GroupLog {
     void retainFrom(long index);
 
     /**
-     * Allows the deletion of the segments before a committed log start offset whose entry this replica lacks.
-     * The offset is not stored. It has no effect on a compacted log, where a gap would count as corruption.
+     * Allows the deletion of the segments before a committed log start offset whose entry this replica lacks, or
+     * before the committed local start offset of a tiered log. The offset only grows, and is not stored.
+     * It has no effect on a compacted log, where a gap would count as corruption.
      */
     void releaseBefore(long offset);
 
@@ -92,6 +93,13 @@ public interface PartitionLog extends GroupLog {
      * that prefix is missing, so that retention deletes nothing.
      */
     List<SegmentExtent> retentionExtents();
+
+    /**
+     * Reads and verifies the whole closed segment that contains this offset. Blocks.
+     *
+     * @throws IOException if there is none, or if it is corrupt, which starts its repair
+     */
+    SegmentFiles verifySegment(long offset) throws IOException;
 
     // Compaction
 

@@ -39,7 +39,7 @@ public enum TopicOption {
             atLeast(1),
             "604800000",
             "log.roll.ms",
-            "Age of its oldest record at which a segment is rolled."),
+            "Age of its oldest record at which a segment is rolled. For a tiered topic, the default is an hour unless brokers set one."),
     MAX_MESSAGE_BYTES(
             "max.message.bytes",
             intAtLeast(0).inBytes(),
@@ -159,15 +159,39 @@ public enum TopicOption {
     PREALLOCATE("preallocate", BOOLEAN, "false", "log.preallocate", Shared.FILES),
     SEGMENT_INDEX_BYTES("segment.index.bytes", intAtLeast(4), "10485760", "log.index.size.max.bytes", Shared.FILES),
     SEGMENT_JITTER_MS("segment.jitter.ms", atLeast(0), "0", "log.roll.jitter.ms", Shared.FILES),
-    REMOTE_STORAGE_ENABLE("remote.storage.enable", BOOLEAN, "false", "", Shared.TIERED),
-    REMOTE_LOG_COPY_DISABLE("remote.log.copy.disable", BOOLEAN, "false", "", Shared.TIERED),
-    REMOTE_LOG_DELETE_ON_DISABLE("remote.log.delete.on.disable", BOOLEAN, "false", "", Shared.TIERED),
+    REMOTE_STORAGE_ENABLE(
+            "remote.storage.enable",
+            BOOLEAN,
+            "false",
+            "",
+            "Whether closed segments are uploaded to the object store. Needs object.store.url, and excludes compaction."),
+    REMOTE_LOG_COPY_DISABLE(
+            "remote.log.copy.disable",
+            BOOLEAN,
+            "false",
+            "",
+            "Stops the uploads and the local retention of a tiered topic. Its remote records stay readable."),
+    REMOTE_LOG_DELETE_ON_DISABLE(
+            "remote.log.delete.on.disable",
+            BOOLEAN,
+            "false",
+            "",
+            "Allows remote.storage.enable to be turned off, which deletes the records that are no longer local."),
     REMOTE_COPY_LAG_MS("remote.copy.lag.ms", atLeast(-1), "0", "log.remote.copy.lag.ms", Shared.TIERED),
     REMOTE_COPY_LAG_BYTES(
             "remote.copy.lag.bytes", atLeast(-1).inBytes(), "-1", "log.remote.copy.lag.bytes", Shared.TIERED),
-    LOCAL_RETENTION_MS("local.retention.ms", atLeast(-2), "-2", "log.local.retention.ms", Shared.TIERED),
+    LOCAL_RETENTION_MS(
+            "local.retention.ms",
+            atLeast(-2),
+            "-2",
+            "log.local.retention.ms",
+            "Age after which brokers delete their copies of uploaded segments; -1 for no limit, -2 for retention.ms."),
     LOCAL_RETENTION_BYTES(
-            "local.retention.bytes", atLeast(-2).inBytes(), "-2", "log.local.retention.bytes", Shared.TIERED),
+            "local.retention.bytes",
+            atLeast(-2).inBytes(),
+            "-2",
+            "log.local.retention.bytes",
+            "Replica size above which brokers delete their copies of uploaded segments; -1 for no limit, -2 for retention.bytes."),
     ERRORS_DEADLETTERQUEUE_GROUP_ENABLE(
             "errors.deadletterqueue.group.enable", BOOLEAN, "false", "", NO_EFFECT + "Balsa has no share groups.");
 
@@ -178,8 +202,7 @@ public enum TopicOption {
     private static final class Shared {
         static final String FLUSH = NO_EFFECT + "every acknowledged write is already on disk.";
         static final String FILES = NO_EFFECT + "it tunes the files of Kafka.";
-        static final String TIERED =
-                NO_EFFECT + "all records stay on local disks, as long as retention.ms and retention.bytes allow.";
+        static final String TIERED = NO_EFFECT + "a segment is uploaded as soon as it is closed.";
         static final ValueType REPLICAS = matching(
                 Kind.LIST, "PARTITION:BROKER, separated by commas, or *", "[*]|(?:(?:[0-9]++:[0-9]++)?+(?:,|$))*+");
     }

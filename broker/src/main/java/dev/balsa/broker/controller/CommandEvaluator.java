@@ -68,6 +68,9 @@ final class CommandEvaluator {
      */
     CommandDecision evaluate(MetadataImage image, ControllerCommand command) throws FailureException {
         CommandDecision decision = TombstoneControl.track(image, decide(image, command));
+        if (decision.result() instanceof CommandResult.TopicChanged changed) {
+            TieringOptions.check(image, changed.topic(), settings.hasObjectStore());
+        }
         if (command instanceof RegisterBroker) {
             decision = withFirstAdministrator(image, decision);
         }

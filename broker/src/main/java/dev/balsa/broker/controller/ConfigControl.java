@@ -208,7 +208,7 @@ final class ConfigControl {
                         .orElse("`balsa config describe --all` lists the options"));
     }
 
-    private static FailureException invalid(String message) {
+    static FailureException invalid(String message) {
         return Failure.of(ErrorReason.INVALID_CONFIG, message).toException();
     }
 }

@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param producerIdBlock producer ids per allocation
  * @param growsInternalTopics internal topics gain replicas as brokers join, up to {@link
  *     #RECOMMENDED_REPLICATION_FACTOR}
+ * @param hasObjectStore whether this node has one, and so allows tiered topics
  * @param firstAdministrator created once, with ACLs that allow everything
  */
 public record ControllerSettings(
@@ -21,6 +22,7 @@ public record ControllerSettings(
         int maxPartitions,
         int producerIdBlock,
         boolean growsInternalTopics,
+        boolean hasObjectStore,
         Optional<ScramUser> firstAdministrator) {
     /** The smallest replication factor that survives the loss of a broker. */
     public static final int RECOMMENDED_REPLICATION_FACTOR = 3;
@@ -35,5 +37,6 @@ public record ControllerSettings(
             /* maxPartitions= */ 20_000,
             /* producerIdBlock= */ 1_000,
             /* growsInternalTopics= */ true,
+            /* hasObjectStore= */ true,
             /* firstAdministrator= */ Optional.empty());
 }

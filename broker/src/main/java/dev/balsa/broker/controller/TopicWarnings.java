@@ -28,11 +28,9 @@ final class TopicWarnings {
             warnings.add("replication factor " + replicas + " survives the loss of " + (replicas - 1) / 2
                     + " replicas, as " + (replicas - 1) + " does");
         }
-        for (TopicOption option :
-                List.of(TopicOption.REMOTE_STORAGE_ENABLE, TopicOption.UNCLEAN_LEADER_ELECTION_ENABLE)) {
-            if (Boolean.parseBoolean(topic.configs().get(option.key()))) {
-                warnings.add(option.key() + ": " + option.definition().doc());
-            }
+        TopicOption unclean = TopicOption.UNCLEAN_LEADER_ELECTION_ENABLE;
+        if (Boolean.parseBoolean(topic.configs().get(unclean.key()))) {
+            warnings.add(unclean.key() + ": " + unclean.definition().doc());
         }
         Racks racks = new Racks(before);
         for (PartitionImage partition : topic.partitions()) {

@@ -37,6 +37,10 @@ public enum Limit {
             Unit.BYTES,
             Effect.REJECTION,
             "delete old records of the topics with many aborted transactions, lower their retention, or raise the heap"),
+    REMOTE_SEGMENTS(
+            Unit.COUNT,
+            Effect.NOTICE,
+            "shorten the retention of tiered topics, raise their segment.bytes and segment.ms, or raise the heap"),
     PRODUCER_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap"),
     PRODUCE_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap"),
     FETCH_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap and the direct memory"),

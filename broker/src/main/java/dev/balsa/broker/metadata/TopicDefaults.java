@@ -30,6 +30,9 @@ public final class TopicDefaults {
             TopicOption.DELETE_RETENTION_MS,
             TopicOption.MIN_COMPACTION_LAG_MS);
 
+    /** Only closed segments are uploaded, so a quiet topic has to roll sooner. */
+    private static final String TIERED_SEGMENT_MS = "3600000";
+
     /** @param settings the broker options behind the value, in order of precedence */
     public record Value(String text, List<OptionSetting> settings) {}
 
@@ -120,7 +123,16 @@ public final class TopicDefaults {
 
     /** @param configs the topic's validated options, here and below */
     public String textOf(TopicOption option, Map<String, String> configs) {
-        return configs.getOrDefault(option.key(), get(option).text());
+        Value byDefault = get(option);
+        boolean rollsSooner = option == TopicOption.SEGMENT_MS
+                && isEnabled(TopicOption.REMOTE_STORAGE_ENABLE, configs)
+                && byDefault.settings().getFirst().source() == OptionSetting.Source.DEFAULT;
+        return configs.getOrDefault(option.key(), rollsSooner ? TIERED_SEGMENT_MS : byDefault.text());
+    }
+
+    /** Returns the value of an option that is true or false. */
+    public boolean isEnabled(TopicOption option, Map<String, String> configs) {
+        return Boolean.parseBoolean(textOf(option, configs));
     }
 
     /** Returns the value of an option that is a whole number. */
@@ -142,9 +154,9 @@ public final class TopicDefaults {
     /** Returns the defaults of the options that have an effect and that the topic does not set. */
     public SortedMap<String, String> defaultsFor(Map<String, String> configs) {
         SortedMap<String, String> unset = new TreeMap<>();
-        values.forEach((option, value) -> {
+        values.keySet().forEach(option -> {
             if (option.definition().hasEffect() && !configs.containsKey(option.key())) {
-                unset.put(option.key(), value.text());
+                unset.put(option.key(), textOf(option, configs));
             }
         });
         return unset;

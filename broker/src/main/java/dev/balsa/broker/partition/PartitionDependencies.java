@@ -4,6 +4,7 @@ import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.tiering.UploadQueue;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.raft.RaftGroupId;
@@ -23,4 +24,5 @@ public record PartitionDependencies(
         Function<RaftGroupId, TargetAssignment> targetAssignments,
         Function<RaftGroupId, ProducePolicy> producePolicies,
         RetentionDependencies retention,
-        LogCleaner cleaner) {}
+        LogCleaner cleaner,
+        UploadQueue uploads) {}

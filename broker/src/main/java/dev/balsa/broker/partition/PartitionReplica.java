@@ -34,6 +34,8 @@ import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.partition.retention.ControlPath;
 import dev.balsa.broker.partition.retention.RecordDeletion;
+import dev.balsa.broker.partition.tiering.ReplicaTiering;
+import dev.balsa.broker.partition.tiering.TieredReplica;
 import dev.balsa.broker.replication.reassignment.ReassignmentDriver;
 import dev.balsa.broker.replication.retention.DerivedState;
 import dev.balsa.broker.replication.retention.LogRetention;
@@ -90,6 +92,7 @@ public final class PartitionReplica implements TransactionParticipant {
     private final RecordDeletion deletion;
     private final LogRetention retention;
     private final SegmentPin pin;
+    private final ReplicaTiering tiering;
     private final ReplicaCompaction compaction;
     private final ProducerSnapshots snapshots;
     private final ReplicaRecovery recovery;
@@ -146,8 +149,26 @@ public final class PartitionReplica implements TransactionParticipant {
                 new ReassignmentDriver(group, dependencies.targetAssignments().apply(group.id()));
         this.control = new ControlPath(group, leadership);
         this.deletion = new RecordDeletion(reads, control);
+        this.tiering = new ReplicaTiering(
+                new TieredReplica(
+                        group,
+                        log,
+                        producers,
+                        control,
+                        reads::startOffset,
+                        dependencies.retention(),
+                        dependencies.uploads(),
+                        dependencies.clock()),
+                new StoredState());
+        CompactionTrigger trigger = new CompactionTrigger(group, log, producers);
         this.retention = new LogRetention(
-                group, log, control, dependencies.retention(), new CompactionTrigger(group, log, producers));
+                group,
+                log,
+                control,
+                dependencies.retention(),
+                (policy, time) ->
+                        tiering.allowsCompaction() ? trigger.plan(policy, time) : LogRetention.Compaction.Plan.NOTHING,
+                tiering);
         this.compaction = new ReplicaCompaction(
                 group,
                 log,
@@ -160,6 +181,7 @@ public final class PartitionReplica implements TransactionParticipant {
         this.recovery = new ReplicaRecovery(group, log, producers, saver, state -> {
             compaction.abandonFetch();
             produces.onSnapshotInstalled(state);
+            tiering.onStateReplaced();
             publish();
         });
     }
@@ -191,7 +213,7 @@ public final class PartitionReplica implements TransactionParticipant {
 
     /** May be stale. */
     public TieringStatus tiering() {
-        return TieringStatus.NONE;
+        return tiering.status();
     }
 
     public ReplicaView view() {
@@ -399,6 +421,11 @@ public final class PartitionReplica implements TransactionParticipant {
         log.releaseBefore(offset);
     }
 
+    /** Deletes the local copies of remote segments before a committed local start offset whose entry this replica lacks. */
+    public void releaseTieredBefore(long localStartOffset) {
+        group.execute(() -> tiering.onLocalStartReported(localStartOffset));
+    }
+
     public GroupListener listener() {
         return listener;
     }
@@ -532,6 +559,7 @@ public final class PartitionReplica implements TransactionParticipant {
             reads.afterCommit(recordBytes);
             if (!leadership.isHalted()) {
                 saver.onApplied(settings);
+                tiering.onApplied(leadership.isLeaderIn(entries.getLast().term()));
             }
         }
 
@@ -539,6 +567,7 @@ public final class PartitionReplica implements TransactionParticipant {
         public void onSnapshotInstalled(SnapshotMetadata snapshot) {
             produces.onSnapshotInstalled(snapshots.takeInstalled());
             saver.onSnapshotInstalled();
+            tiering.onStateReplaced();
             reads.onSnapshotInstalled(snapshot);
             compaction.onMembersChanged();
             isMember = group.status().configuration().isMember(self);
@@ -564,6 +593,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 saver.tick(nowNanos, settings);
                 reassignment.tick(nowNanos);
                 retention.tick(nowNanos);
+                tiering.tick(nowNanos);
                 pin.tick(nowNanos);
             }
         }
@@ -584,8 +614,11 @@ public final class PartitionReplica implements TransactionParticipant {
             if (readNanos == 0) {
                 return NextTick.NOW;
             }
-            boolean isSettled = reassignment.isSettled() && retention.isSettled() && pin.isSettled();
-            long pollNanos = Math.min(retention.sleepNanos(nowNanos), isSettled ? Long.MAX_VALUE : SETTLE_NANOS);
+            boolean isSettled =
+                    reassignment.isSettled() && retention.isSettled() && pin.isSettled() && tiering.isSettled();
+            long pollNanos = Math.min(
+                    Math.min(retention.sleepNanos(nowNanos), tiering.sleepNanos()),
+                    isSettled ? Long.MAX_VALUE : SETTLE_NANOS);
             // The cleaner makes segments and aborted ranges obsolete without an event.
             boolean isPolled =
                     saver.hasUnsavedChanges() || producers.compaction().isCompacted();
@@ -600,6 +633,7 @@ public final class PartitionReplica implements TransactionParticipant {
             saver.onHalt();
             control.onHalt();
             compaction.onHalt();
+            tiering.onHalt();
             publish();
             dependencies
                     .leadership()
@@ -609,6 +643,7 @@ public final class PartitionReplica implements TransactionParticipant {
         private void endLeadership() {
             produces.onLeadershipLost();
             control.onLeadershipLost();
+            tiering.onLeadershipLost();
             reads.onLeadershipLost();
         }
     }

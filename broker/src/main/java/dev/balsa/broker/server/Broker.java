@@ -12,6 +12,7 @@ import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataPublisher;
+import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.peer.transport.GrpcPeerTransport;
 import dev.balsa.broker.replication.leadership.InSyncAnnouncer;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
@@ -171,6 +172,10 @@ public final class Broker implements AutoCloseable {
 
     int awakeReplicas() {
         return replication.host.awakeReplicas();
+    }
+
+    Replicas replicas() {
+        return machines.replicas;
     }
 
     LeadershipTable leaderships() {

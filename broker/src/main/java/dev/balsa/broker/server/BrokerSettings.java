@@ -357,7 +357,7 @@ public final class BrokerSettings {
         return config.get(BrokerKeys.PROCESS_ROLES).equals(List.of(ProcessRole.CONTROLLER));
     }
 
-    ControllerSettings controller(Supplier<UUID> salts) throws IOException {
+    ControllerSettings controller(Supplier<UUID> salts, boolean hasObjectStore) throws IOException {
         return new ControllerSettings(
                 config.get(BrokerKeys.NUM_PARTITIONS),
                 config.get(BrokerKeys.DEFAULT_REPLICATION_FACTOR),
@@ -365,6 +365,7 @@ public final class BrokerSettings {
                 MAX_PARTITIONS,
                 PRODUCER_ID_BLOCK,
                 groupTopicReplicationFactor() == 0,
+                hasObjectStore,
                 FirstAdministrator.read(config, salts));
     }
 

@@ -38,6 +38,7 @@ import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.ProducerExpiry;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
+import dev.balsa.broker.partition.tiering.UploadQueue;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.broker.replication.leadership.Leadership;
 import dev.balsa.broker.replication.leadership.LeadershipTable;
@@ -84,6 +85,7 @@ final class StateMachines {
     private final ReassignmentReporter reassignments;
     private final ReplicaLifecycle lifecycle;
     private final PartitionBudgets budgets;
+    private final UploadQueue uploads;
     private final BrokerCapacity capacity;
 
     /** Replicas start before the connections to other brokers exist. Until then markers fail, and are retried. */
@@ -98,8 +100,8 @@ final class StateMachines {
         this.metadata = metadata;
         settings = context.settings();
         storage = context.storage();
-        ControllerSettings controllerSettings =
-                settings.controller(context.dependencies().ids());
+        ControllerSettings controllerSettings = settings.controller(
+                context.dependencies().ids(), !context.objects().url().isEmpty());
         leaderships = replication.leaderships;
         metadataBarrier = new MetadataBarrier(metadata, context.clock());
         topicDefaults = settings.topicDefaults(context.brokerId());
@@ -114,6 +116,7 @@ final class StateMachines {
                 .totalBytes(storage.logs().directories().getFirst().directory());
         capacity = settings.capacity(heapBytes);
         budgets = settings.partitionBudgets(heapBytes, diskBytes);
+        uploads = new UploadQueue(context.objects(), heapBytes);
         replicas = new Replicas(replication.host, partitionDependencies(replication), budgets);
         producerExpiry = new ProducerExpiry(
                 replicas::producerStates,
@@ -173,6 +176,7 @@ final class StateMachines {
     List<LimitUsage> limits() {
         List<LimitUsage> limits = new ArrayList<>(budgets.producers().limits());
         limits.add(budgets.aborted().limit());
+        limits.add(uploads.limit());
         limits.addAll(coordinators.limits(settings.groupTopicPartitions()));
         limits.addAll(transactions.limits(settings.transactionTopicPartitions()));
         // The metadata log is no partition replica.
@@ -210,7 +214,8 @@ final class StateMachines {
                 reassignments::of,
                 group -> ProducePolicy.of(metadata.image(), group, topicDefaults, replication::batchLimit),
                 retention,
-                cleaner);
+                cleaner,
+                uploads);
     }
 
     private LogCleaner startCleaner() {

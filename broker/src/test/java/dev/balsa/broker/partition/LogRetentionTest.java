@@ -11,6 +11,7 @@ import dev.balsa.broker.partition.fetch.TimestampMatch;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.replication.retention.ControlLog;
 import dev.balsa.broker.replication.retention.LogRetention;
+import dev.balsa.broker.replication.retention.RemoteLog;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.FakeLogMaintenance;
@@ -93,7 +94,8 @@ class LogRetentionTest {
                     }
                 },
                 fixture.retention.dependencies(fixture.clock),
-                LogRetention.Compaction.NONE);
+                LogRetention.Compaction.NONE,
+                RemoteLog.NONE);
         LongSupplier sleepMs = () -> {
             retention.tick(fixture.clock.nanos());
             return retention.sleepNanos(fixture.clock.nanos()) / 1_000_000;

@@ -4,10 +4,12 @@ import dev.balsa.log.CorruptRange;
 import dev.balsa.log.LogPin;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.SegmentFiles;
 import dev.balsa.log.SpacePriority;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.RecoveredLog;
 import dev.balsa.raft.log.SnapshotMetadata;
+import java.io.IOException;
 import java.util.List;
 
 /** The part of {@link FakeLog} that retention uses: returns scripted segments and records the calls it receives. */
@@ -106,6 +108,11 @@ public abstract class FakeLogMaintenance implements PartitionLog {
     @Override
     public List<SegmentExtent> segmentExtents() {
         return List.of();
+    }
+
+    @Override
+    public SegmentFiles verifySegment(long offset) throws IOException {
+        throw new IOException("this log has no files");
     }
 
     @Override

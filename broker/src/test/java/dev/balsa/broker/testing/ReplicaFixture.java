@@ -112,7 +112,8 @@ public final class ReplicaFixture {
                 group -> new NoReassignment(),
                 group -> policy,
                 retention.dependencies(clock),
-                TestRetention.idleCleaner());
+                TestRetention.idleCleaner(),
+                TestRetention.noUploads());
         replicas = new Replicas(host, dependencies, budgets);
         FakeLog log = new FakeLog(descriptor(new RaftGroupId(1), "orders", 0));
         log.store(stored);

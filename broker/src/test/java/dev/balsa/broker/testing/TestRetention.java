@@ -1,7 +1,10 @@
 package dev.balsa.broker.testing;
 
+import dev.balsa.broker.objectstore.NoObjectStorage;
+import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.partition.compaction.CleanerSettings;
 import dev.balsa.broker.partition.compaction.LogCleaner;
+import dev.balsa.broker.partition.tiering.UploadQueue;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.RetentionSettings;
@@ -31,6 +34,10 @@ public final class TestRetention {
 
     public RetentionDependencies dependencies(ManualClock clock) {
         return new RetentionDependencies(SETTINGS, clock, group -> () -> policy, () -> barrier);
+    }
+
+    public static UploadQueue noUploads() {
+        return new UploadQueue(new NoObjectStorage(new ObjectKeys("test"), 1), 1 << 30);
     }
 
     /** A cleaner for partitions that are never compacted. */

@@ -6,6 +6,7 @@ import dev.balsa.log.CorruptRange;
 import dev.balsa.log.LogPin;
 import dev.balsa.log.PartitionLog;
 import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.SegmentFiles;
 import dev.balsa.log.SpacePriority;
 import dev.balsa.log.compaction.PrefixStore;
 import dev.balsa.log.entry.CorruptEntryException;
@@ -361,6 +362,11 @@ public final class ReplicaLog implements PartitionLog {
     }
 
     @Override
+    public SegmentFiles verifySegment(long offset) throws IOException {
+        return read(() -> segments.verifySegment(offset));
+    }
+
+    @Override
     public long segmentOffsetAt(long index) {
         return segments.segmentOffsetAt(index);
     }
@@ -391,9 +397,9 @@ public final class ReplicaLog implements PartitionLog {
     }
 
     @Override
-    public void releaseBefore(long offset) {
+    public synchronized void releaseBefore(long offset) {
         // After a forced recovery, the offsets beyond this log are assigned to new records.
-        releasedOffset = Math.min(offset, storedOffset);
+        releasedOffset = Math.min(Math.max(offset, releasedOffset), storedOffset);
         host.onCommitAdvanced(this);
     }
 

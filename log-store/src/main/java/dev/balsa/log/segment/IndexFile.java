@@ -18,12 +18,16 @@ record IndexFile(SegmentSummary summary, SparseIndex index) {
     private static final int MAX_BYTES = 256 << 20;
 
     void write(FileIo io, Path path, SmallFile.Syncer syncer) throws IOException {
+        SmallFile.replace(io, path, encode(), syncer);
+    }
+
+    ByteBuffer encode() {
         byte[] encoded = summary.encode();
         int count = index.count();
         ByteBuffer out = ChecksumEnvelope.allocate(encoded.length + 4 + count * SparseIndex.ROW_BYTES);
         out.put(encoded).putInt(count);
         index.encode(out);
-        SmallFile.replace(io, path, ChecksumEnvelope.seal(out, MAGIC, VERSION), syncer);
+        return ChecksumEnvelope.seal(out, MAGIC, VERSION);
     }
 
     /** Returns null if the file is missing or corrupt; it can be rebuilt. */

@@ -2,6 +2,7 @@ package dev.balsa.log.segment;
 
 import dev.balsa.log.CorruptRange;
 import dev.balsa.log.SegmentExtent;
+import dev.balsa.log.SegmentFiles;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.log.entry.StoredEntries;
@@ -499,6 +500,21 @@ public final class SegmentedLog implements AutoCloseable {
      */
     public long offsetForTimestamp(long timestampMs, long fromOffset) throws IOException {
         return reader.offsetForTimestamp(readable(), timestampMs, fromOffset);
+    }
+
+    /** As {@link dev.balsa.log.PartitionLog#verifySegment}. */
+    public SegmentFiles verifySegment(long offset) throws IOException {
+        LogView current = readable();
+        if (current.size() == 0
+                || offset < current.prefix().startOffset()
+                || !(current.segmentForOffset(offset) instanceof ClosedSegment segment)) {
+            throw new IOException("offset " + offset + " is in no closed segment of " + directory.path());
+        }
+        try {
+            return new VerifiedSegment(directory, segment);
+        } catch (IOException unreadable) {
+            throw reader.translateFailure(unreadable, offset < startOffset(), "offset " + offset);
+        }
     }
 
     /** Reads the header of an entry that is in the segments. */

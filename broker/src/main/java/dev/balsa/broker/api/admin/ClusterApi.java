@@ -188,6 +188,10 @@ public final class ClusterApi {
         PartitionReplica replica = replicas.find(descriptor.group());
         PartitionLog log = group.log() instanceof PartitionLog stored ? stored : null;
         RaftStatus raft = group.status();
+        long localOffset = log == null ? 0 : log.startOffset();
+        long logStartOffset = replica == null || replica.tiering().remoteSegments() == 0
+                ? localOffset
+                : replica.view().logStartOffset();
         return ReplicaStatus.newBuilder()
                 .setTarget(CommonMessages.target(new PartitionId(descriptor.topic(), descriptor.partition())))
                 .setGroupId(descriptor.group().value())
@@ -208,7 +212,7 @@ public final class ClusterApi {
                         .orElse(""))
                 .setSizeBytes(log == null ? 0 : log.sizeBytes())
                 .setStoredIndex(log == null ? 0 : log.storedIndex())
-                .setLogStartOffset(log == null ? 0 : log.startOffset())
+                .setLogStartOffset(logStartOffset)
                 .setHighWatermark(replica == null ? 0 : replica.view().highWatermark())
                 .build();
     }

@@ -68,8 +68,11 @@ final class OptionDescriptions {
         }
         List<OptionEntry> entries = new ArrayList<>(shared.entries());
         for (int i = 0; i < entries.size(); i++) {
-            if (topic.configs().containsKey(TOPIC_OPTIONS.get(i).key())) {
-                entries.set(i, topicEntry(TOPIC_OPTIONS.get(i), topic.configs(), replicas, defaults));
+            TopicOption option = TOPIC_OPTIONS.get(i);
+            if (topic.configs().containsKey(option.key())
+                    || (option == TopicOption.SEGMENT_MS
+                            && defaults.isEnabled(TopicOption.REMOTE_STORAGE_ENABLE, topic.configs()))) {
+                entries.set(i, topicEntry(option, topic.configs(), replicas, defaults));
             }
         }
         return entries;
@@ -137,6 +140,9 @@ final class OptionDescriptions {
     private Map<String, String> derived(MetadataImage image) {
         Map<String, String> values = new HashMap<>();
         values.put("node.id", Integer.toString(brokerId));
+        values.put(
+                "remote.log.storage.system.enable",
+                Boolean.toString(!config.text(BrokerKeys.OBJECT_STORE_URL).isEmpty()));
         values.put(
                 "log.dirs",
                 config.dataDirectories().stream().map(Path::toString).collect(Collectors.joining(",")));

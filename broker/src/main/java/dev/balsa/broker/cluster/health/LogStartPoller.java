@@ -11,11 +11,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
  * Applies retention to the followers on a full disk. They cannot store the records that precede a LOG_START entry, so
- * they would never receive it. This class reads the log start offsets from the other brokers' reports instead.
+ * they would never receive it. This class reads the log start offsets from the other brokers' reports instead,
+ * and likewise the local start offsets of tiered partitions.
  */
 public final class LogStartPoller {
     /** The time between calls of {@link #poll}. */
@@ -68,12 +70,16 @@ public final class LogStartPoller {
     private void release(List<BrokerReport> reports) {
         boolean hasReleased = false;
         for (PartitionReplica replica : replicas.all()) {
-            long offset = majorityLogStart(
-                    replica.view().term(),
-                    reports.stream()
-                            .flatMap(report ->
-                                    Stream.ofNullable(report.replicas().get(replica.group())))
-                            .toList());
+            int term = replica.view().term();
+            List<BrokerReport.Replica> others = reports.stream()
+                    .flatMap(report -> Stream.ofNullable(report.replicas().get(replica.group())))
+                    .toList();
+            long localStartOffset =
+                    majority(term, others, other -> other.tiering().localStartOffset());
+            if (localStartOffset > replica.tiering().localStartOffset()) {
+                replica.releaseTieredBefore(localStartOffset);
+            }
+            long offset = majorityLogStart(term, others);
             if (offset > replica.view().logStartOffset()) {
                 replica.releaseBefore(offset);
                 hasReleased = true;
@@ -89,11 +95,16 @@ public final class LogStartPoller {
      * files, and a replica in another term may be on the other side of a forced recovery.
      */
     static long majorityLogStart(int term, List<BrokerReport.Replica> others) {
+        return majority(term, others, BrokerReport.Replica::logStartOffset);
+    }
+
+    private static long majority(
+            int term, List<BrokerReport.Replica> others, ToLongFunction<BrokerReport.Replica> offset) {
         int voters =
                 others.stream().mapToInt(BrokerReport.Replica::voters).max().orElse(0);
         return others.stream()
                 .filter(other -> other.voter() && other.term() == term)
-                .map(BrokerReport.Replica::logStartOffset)
+                .map(offset::applyAsLong)
                 .sorted(Comparator.reverseOrder())
                 .skip(voters / 2)
                 .findFirst()

@@ -113,7 +113,9 @@ public final class ProducerSnapshots implements GroupSnapshots {
                             + " Producers without a batch after index {} are treated as expired",
                     group,
                     snapshot.id().index());
-            state = new ProducerStateStore.Saved(snapshot.id().index(), List.of());
+            AppendState start = AppendState.after(snapshot);
+            state = new ProducerStateStore.Saved(snapshot.id().index(), List.of())
+                    .withRemote(RemoteSegments.lost(start.logStartOffset(), start.nextOffset()));
             store.replace(group, state);
         } else if (staged != null) {
             state = store.install(group, snapshot.id());

@@ -40,7 +40,7 @@ public record RemoteSegments(List<RemoteSegment> segments, long startOffset, lon
 
     /** The state from which a log is replayed that starts at {@code lostOffset}, and that may be tiered. */
     static RemoteSegments lost(long logStartOffset, long lostOffset) {
-        return new RemoteSegments(List.of(), 0, 0, lostOffset).startingAt(logStartOffset);
+        return new RemoteSegments(List.of(), 0, lostOffset, lostOffset).startingAt(logStartOffset);
     }
 
     /** Whether no record is in the object store. */
@@ -113,7 +113,9 @@ public record RemoteSegments(List<RemoteSegment> segments, long startOffset, lon
         }
         List<RemoteSegment> longer = new ArrayList<>(segments);
         longer.add(segment);
-        return new RemoteSegments(longer, startOffset, localStartOffset, lostOffset).startingAt(logStartOffset);
+        // Within the list, only LOG_START entries delete records.
+        return new RemoteSegments(longer, startOffset, localStartOffset, lostOffset)
+                .startingAt(logStartOffset > endOffset() ? logStartOffset : startOffset);
     }
 
     /** Applies a LOG_START entry. */

@@ -2,6 +2,7 @@ package dev.balsa.broker.partition.retention;
 
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.metadata.CleanupPolicy;
+import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.PartitionAssignment;
@@ -11,6 +12,7 @@ import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.replication.retention.CompactionPolicy;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
+import dev.balsa.broker.replication.retention.TieringPolicy;
 import dev.balsa.raft.RaftGroupId;
 import java.util.Map;
 import java.util.Optional;
@@ -40,16 +42,18 @@ public final class TopicPolicies {
             MetadataImage image = metadata.image();
             PartitionAssignment assignment = image.partition(group);
             TopicImage topic = assignment == null ? null : image.topic(assignment.topicId());
-            return topic == null ? Optional.empty() : Optional.of(policy(topic, topicDefaults.of(image)));
+            return topic == null ? Optional.empty() : Optional.of(policy(topic, image));
         };
     }
 
     /** Internal topics ignore their configuration, because snapshots replace their applied entries. */
-    private RetentionPolicy policy(TopicImage topic, TopicDefaults defaults) {
-        return TopicName.isInternal(topic.name()) ? stateLogPolicy : policy(topic.configs(), defaults);
+    private RetentionPolicy policy(TopicImage topic, MetadataImage image) {
+        return TopicName.isInternal(topic.name())
+                ? stateLogPolicy
+                : policy(topic.configs(), topicDefaults.of(image), image.featureLevel());
     }
 
-    private static RetentionPolicy policy(Map<String, String> configs, TopicDefaults defaults) {
+    private static RetentionPolicy policy(Map<String, String> configs, TopicDefaults defaults, int featureLevel) {
         CleanupPolicy cleanup = defaults.cleanupPolicy(configs);
         long retentionBytes = cleanup.deletes()
                 ? Math.max(RetentionPolicy.UNLIMITED, defaults.valueOf(TopicOption.RETENTION_BYTES, configs))
@@ -59,7 +63,25 @@ public final class TopicPolicies {
                 retentionBytes,
                 segmentBytes(defaults.valueOf(TopicOption.SEGMENT_BYTES, configs), retentionBytes),
                 defaults.valueOf(TopicOption.SEGMENT_MS, configs),
-                cleanup.compacts() ? compaction(configs, defaults) : null);
+                cleanup.compacts() ? compaction(configs, defaults) : null,
+                featureLevel < FeatureLevel.OBJECT_STORAGE ? TieringPolicy.OFF : tiering(configs, defaults, cleanup));
+    }
+
+    private static TieringPolicy tiering(Map<String, String> configs, TopicDefaults defaults, CleanupPolicy cleanup) {
+        if (!defaults.isEnabled(TopicOption.REMOTE_STORAGE_ENABLE, configs)) {
+            return defaults.isEnabled(TopicOption.REMOTE_LOG_DELETE_ON_DISABLE, configs)
+                    ? new TieringPolicy(TieringPolicy.Mode.DELETE)
+                    : TieringPolicy.OFF;
+        }
+        // The controller rejects compaction, but a broker default can still ask for it.
+        if (cleanup.compacts() || defaults.isEnabled(TopicOption.REMOTE_LOG_COPY_DISABLE, configs)) {
+            return new TieringPolicy(TieringPolicy.Mode.READ_ONLY);
+        }
+        // With -2, the total retention deletes both copies at once.
+        return new TieringPolicy(
+                TieringPolicy.Mode.UPLOAD,
+                Math.max(RetentionPolicy.UNLIMITED, defaults.valueOf(TopicOption.LOCAL_RETENTION_MS, configs)),
+                Math.max(RetentionPolicy.UNLIMITED, defaults.valueOf(TopicOption.LOCAL_RETENTION_BYTES, configs)));
     }
 
     /** Retention deletes whole segments, so a limit below the segment size needs smaller ones. */

@@ -29,7 +29,7 @@ public final class LogRetention {
     private static final int MAX_FOLLOW_UPS = 2;
 
     /** An idle leader skips this many checks if none would find work. A jump of the clock is noticed after them. */
-    private static final int LOOK_AHEAD_CHECKS = 30;
+    public static final int LOOK_AHEAD_CHECKS = 30;
 
     /** Plans the control entries of compaction. */
     @FunctionalInterface
@@ -38,7 +38,7 @@ public final class LogRetention {
 
         /** @param payload of a COMPACT entry, or null */
         record Plan(boolean rolls, byte @Nullable [] payload) {
-            static final Plan NOTHING = new Plan(false, null);
+            public static final Plan NOTHING = new Plan(false, null);
         }
 
         Plan plan(CompactionPolicy policy, ClusterTime time);
@@ -50,6 +50,7 @@ public final class LogRetention {
     private final RaftGroup group;
     private final Compaction compaction;
     private final PartitionLog log;
+    private final RemoteLog remote;
     private final ControlLog control;
     private final ClusterClock clock;
     private final Supplier<CompletableFuture<Boolean>> metadataBarrier;
@@ -79,7 +80,9 @@ public final class LogRetention {
             PartitionLog log,
             ControlLog control,
             RetentionDependencies dependencies,
-            Compaction compaction) {
+            Compaction compaction,
+            RemoteLog remote) {
+        this.remote = remote;
         this.compaction = compaction;
         this.group = group;
         this.log = log;
@@ -128,7 +131,8 @@ public final class LogRetention {
     private void recordLogStart() {
         if (group.status().configuration().voters().size() == 1
                 && log.startOffset() > log.deletedOffset()
-                && log.compacted().endOffset() == 0) {
+                && log.compacted().endOffset() == 0
+                && !remote.mayHaveRecords()) {
             control.append(EntryKind.LOG_START, ControlPayload.logStart(log.startOffset()));
         }
     }
@@ -162,9 +166,14 @@ public final class LogRetention {
     private void check(RetentionPolicy current) {
         ClusterTime time = clock.now();
         long storedIndex = log.storedIndex();
-        var extents = log.retentionExtents();
-        LongFunction<RetentionPlan> planAt = nowMs -> RetentionPlan.of(
-                extents, current, log.startOffset(), log.segmentBytes(), nowMs, time.plausibleUntilMs());
+        var extents = remote.prependTo(log.retentionExtents());
+        // Remote segments that this replica does not know expire only together with a later one.
+        long knownOffset = extents.isEmpty() || !remote.mayHaveRecords()
+                ? 0
+                : extents.getFirst().baseOffset();
+        long startOffset = Math.max(knownOffset, remote.logStartOffset(log.startOffset()));
+        LongFunction<RetentionPlan> planAt = nowMs ->
+                RetentionPlan.of(extents, current, startOffset, log.segmentBytes(), nowMs, time.plausibleUntilMs());
         RetentionPlan plan = planAt.apply(time.expiryMs(current.retentionMs()));
         RetentionPlan later =
                 planAt.apply(time.stampMs() + TimeUnit.NANOSECONDS.toMillis(LOOK_AHEAD_CHECKS * checkNanos));
@@ -214,7 +223,7 @@ public final class LogRetention {
             LOG.info("{}: deleting records before offset {}", group.id(), removal.logStartOffset());
             control.append(EntryKind.LOG_START, ControlPayload.logStart(removal.logStartOffset()));
         }
-        if (removal.compaction() != null) {
+        if (removal.compaction() != null && !remote.mayHaveRecords()) {
             control.append(EntryKind.COMPACT, removal.compaction());
         }
         awaitLastEntry();

@@ -43,20 +43,22 @@ record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
         // A segment that is dated in the future starts to age when its successor begins.
         boolean isAged = active.holdsRecord()
                 && (nowMs - active.firstAppendTimeMs() >= policy.segmentMs()
-                        || isExpired(active, policy, nowMs)
+                        || isExpired(active, policy.retentionMs(), nowMs)
+                        || isExpired(active, policy.tiering().localRetentionMs(), nowMs)
                         || active.lastAppendTimeMs() > plausibleUntilMs);
         long roll = policy.segmentBytes() != effectiveSegmentBytes ? policy.segmentBytes() : isAged ? 0 : NONE;
-        long start = start(extents, policy, nowMs);
+        long start = start(extents, policy.retentionMs(), policy.retentionBytes(), nowMs);
+
         return new RetentionPlan(roll, start > logStartOffset ? start : NONE);
     }
 
     /** Computes the new log start offset. The active segment is never deleted; once expired, it is rolled first. */
-    private static long start(List<SegmentExtent> extents, RetentionPolicy policy, long nowMs) {
+    static long start(List<SegmentExtent> extents, long retentionMs, long retentionBytes, long nowMs) {
         long total = extents.stream().mapToLong(SegmentExtent::sizeBytes).sum();
         long start = extents.getFirst().baseOffset();
         for (SegmentExtent extent : extents.subList(0, extents.size() - 1)) {
-            boolean exceedsSize = policy.retentionBytes() >= 0 && total - extent.sizeBytes() >= policy.retentionBytes();
-            if (!exceedsSize && !isExpired(extent, policy, nowMs)) {
+            boolean exceedsSize = retentionBytes >= 0 && total - extent.sizeBytes() >= retentionBytes;
+            if (!exceedsSize && !isExpired(extent, retentionMs, nowMs)) {
                 break;
             }
             total -= extent.sizeBytes();
@@ -65,7 +67,7 @@ record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
         return start;
     }
 
-    private static boolean isExpired(SegmentExtent extent, RetentionPolicy policy, long nowMs) {
-        return policy.retentionMs() >= 0 && nowMs - extent.lastAppendTimeMs() > policy.retentionMs();
+    private static boolean isExpired(SegmentExtent extent, long retentionMs, long nowMs) {
+        return retentionMs >= 0 && nowMs - extent.lastAppendTimeMs() > retentionMs;
     }
 }

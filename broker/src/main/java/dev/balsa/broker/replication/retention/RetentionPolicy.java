@@ -16,7 +16,8 @@ public record RetentionPolicy(
         long retentionBytes,
         long segmentBytes,
         long segmentMs,
-        @Nullable CompactionPolicy compaction) {
+        @Nullable CompactionPolicy compaction,
+        TieringPolicy tiering) {
     public static final long UNLIMITED = -1;
 
     public RetentionPolicy {
@@ -26,8 +27,8 @@ public record RetentionPolicy(
         }
     }
 
-    /** The policy of a log that is not compacted. */
+    /** The policy of a log that is neither compacted nor tiered. */
     public RetentionPolicy(long retentionMs, long retentionBytes, long segmentBytes, long segmentMs) {
-        this(retentionMs, retentionBytes, segmentBytes, segmentMs, null);
+        this(retentionMs, retentionBytes, segmentBytes, segmentMs, null, TieringPolicy.OFF);
     }
 }

@@ -29,8 +29,8 @@ public final class StateLogRetention implements ControlLog {
             throw new IllegalArgumentException("the log of " + group.id() + " has no segments");
         }
         this.group = group;
-        this.retention =
-                new LogRetention(group, log, this, dependencies.withoutBarrier(), LogRetention.Compaction.NONE);
+        this.retention = new LogRetention(
+                group, log, this, dependencies.withoutBarrier(), LogRetention.Compaction.NONE, RemoteLog.NONE);
         this.pin = new SegmentPin(group, log, state, dependencies.settings());
     }
 

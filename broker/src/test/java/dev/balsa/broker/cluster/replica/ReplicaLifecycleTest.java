@@ -130,7 +130,8 @@ class ReplicaLifecycleTest {
                             group -> new NoReassignment(),
                             group -> ReplicaFixture.DEFAULT_POLICY,
                             new TestRetention().dependencies(new ManualClock()),
-                            TestRetention.idleCleaner()),
+                            TestRetention.idleCleaner(),
+                            TestRetention.noUploads()),
                     ReplicaFixture.budgets());
             Coordinators coordinators = new Coordinators(
                     host,

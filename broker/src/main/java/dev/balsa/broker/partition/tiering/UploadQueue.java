@@ -1,0 +1,73 @@
+package dev.balsa.broker.partition.tiering;
+
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The resources that a broker's tiered partitions share. Leaders take turns at the object store, one segment at a time,
+ * so that a backlog cannot starve the other partitions. Thread-safe.
+ */
+public final class UploadQueue {
+    private static final int CONCURRENT_TURNS = 2;
+    private static final int HEAP_DIVISOR = 16;
+    private static final int SEGMENT_HEAP_BYTES = 100;
+
+    private final ObjectStorage objects;
+    private final long maxSegments;
+    private final AtomicLong segments = new AtomicLong();
+
+    /** At most one per replica. */
+    private final Queue<Runnable> waiting = new ArrayDeque<>();
+
+    private int running;
+
+    public UploadQueue(ObjectStorage objects, long heapBytes) {
+        this.objects = objects;
+        this.maxSegments = heapBytes / HEAP_DIVISOR / SEGMENT_HEAP_BYTES;
+    }
+
+    /** The remote segments that this broker's replicas list. Its leaders upload none beyond the limit. */
+    public LimitUsage limit() {
+        return new LimitUsage(Limit.REMOTE_SEGMENTS, segments.get(), maxSegments, 0);
+    }
+
+    boolean isExhausted() {
+        return segments.get() >= maxSegments;
+    }
+
+    void addSegments(int difference) {
+        segments.addAndGet(difference);
+    }
+
+    ObjectStorage objects() {
+        return objects;
+    }
+
+    /** @param start runs on any thread, and must lead to one later call of {@link #endTurn} */
+    void awaitTurn(Runnable start) {
+        synchronized (this) {
+            if (running == CONCURRENT_TURNS) {
+                waiting.add(start);
+                return;
+            }
+            running++;
+        }
+        start.run();
+    }
+
+    void endTurn() {
+        Runnable next;
+        synchronized (this) {
+            next = waiting.poll();
+            if (next == null) {
+                running--;
+                return;
+            }
+        }
+        next.run();
+    }
+}
