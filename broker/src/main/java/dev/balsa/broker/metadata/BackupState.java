@@ -24,14 +24,16 @@ import org.jspecify.annotations.Nullable;
  * @param latest this cluster's newest backup
  * @param deleted the ids of recently deleted or abandoned backups, whose manifests a delayed upload can bring back
  * @param scheduledAtMs the cluster time from which the schedule's interval counts, or 0
+ * @param storeId names the marker of the cluster's object store; empty until a store is marked
  */
 public record BackupState(
         long revision,
         List<StoredBackupJob> jobs,
         Optional<BackupManifest> latest,
         List<String> deleted,
-        long scheduledAtMs) {
-    public static final BackupState INITIAL = new BackupState(0, List.of(), Optional.empty(), List.of(), 0);
+        long scheduledAtMs,
+        String storeId) {
+    public static final BackupState INITIAL = new BackupState(0, List.of(), Optional.empty(), List.of(), 0, "");
 
     private static final int MAX_JOBS = 16;
     private static final long RESTORE_RETRY_MS = 500;
@@ -114,7 +116,7 @@ public record BackupState(
                             "backup " + job.getJob().getBackupId() + " has been deleted; see `balsa backup list`")
                     .toException();
         }
-        return new BackupState(revision + 1, prepend(job, jobs, MAX_JOBS), latest, deleted, scheduledAtMs);
+        return new BackupState(revision + 1, prepend(job, jobs, MAX_JOBS), latest, deleted, scheduledAtMs, storeId);
     }
 
     /** Replaces the job that has the same id. */
@@ -122,21 +124,28 @@ public record BackupState(
         List<StoredBackupJob> after = jobs.stream()
                 .map(job -> job.getJob().getJobId().equals(changed.getJob().getJobId()) ? changed : job)
                 .toList();
-        return new BackupState(revision + 1, after, latest, deleted, scheduledAtMs);
+        return new BackupState(revision + 1, after, latest, deleted, scheduledAtMs, storeId);
     }
 
     public BackupState withLatest(Optional<BackupManifest> manifest) {
-        return latest.equals(manifest) ? this : new BackupState(revision + 1, jobs, manifest, deleted, scheduledAtMs);
+        return latest.equals(manifest)
+                ? this
+                : new BackupState(revision + 1, jobs, manifest, deleted, scheduledAtMs, storeId);
     }
 
     public BackupState withDeleted(String backupId) {
         return deleted.contains(backupId)
                 ? this
-                : new BackupState(revision + 1, jobs, latest, prepend(backupId, deleted, MAX_DELETED), scheduledAtMs);
+                : new BackupState(
+                        revision + 1, jobs, latest, prepend(backupId, deleted, MAX_DELETED), scheduledAtMs, storeId);
     }
 
     public BackupState withScheduledAt(long timeMs) {
-        return new BackupState(revision + 1, jobs, latest, deleted, timeMs);
+        return new BackupState(revision + 1, jobs, latest, deleted, timeMs, storeId);
+    }
+
+    public BackupState withStoreId(String id) {
+        return new BackupState(revision + 1, jobs, latest, deleted, scheduledAtMs, id);
     }
 
     static BackupState of(BackupsChanged message) {
@@ -145,7 +154,8 @@ public record BackupState(
                 message.getJobsList(),
                 message.hasLatest() ? Optional.of(message.getLatest()) : Optional.empty(),
                 message.getDeletedList(),
-                message.getScheduledAtMs());
+                message.getScheduledAtMs(),
+                message.getStoreId());
     }
 
     BackupsChanged toMessage() {
@@ -153,7 +163,8 @@ public record BackupState(
                 .setRevision(revision)
                 .addAllJobs(jobs)
                 .addAllDeleted(deleted)
-                .setScheduledAtMs(scheduledAtMs);
+                .setScheduledAtMs(scheduledAtMs)
+                .setStoreId(storeId);
         latest.ifPresent(message::setLatest);
         return message.build();
     }

@@ -12,6 +12,9 @@ public record ObjectKeys(String clusterId) {
     /** The manifests of all clusters, so that one short listing finds every backup. */
     public static final String MANIFESTS = "backups/";
 
+    /** All other objects, by cluster. */
+    public static final String CLUSTERS = "clusters/";
+
     private static final Pattern SEGMENT = Pattern.compile(
             "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})/(\\d{1,9})/\\d{20}-(00\\d{18})-[-0-9a-f]+\\.(?:log|idx)");
 
@@ -35,7 +38,7 @@ public record ObjectKeys(String clusterId) {
 
     /** The prefix of everything that backups upload, except their manifests. */
     public String backupData() {
-        return "clusters/" + clusterId + "/backup-data/";
+        return CLUSTERS + clusterId + "/backup-data/";
     }
 
     /** The prefix of what one backup uploads. Later backups may refer to these objects. */
@@ -43,9 +46,14 @@ public record ObjectKeys(String clusterId) {
         return backupData() + backupId + "/";
     }
 
+    /** The prefix of the objects by which {@link SharedObjectStorage} recognizes the store. */
+    public String markers() {
+        return CLUSTERS + clusterId + "/markers/";
+    }
+
     /** The prefix of all tiered segments. */
     public String topics() {
-        return "clusters/" + clusterId + "/topics/";
+        return CLUSTERS + clusterId + "/topics/";
     }
 
     public String segmentLog(UUID topicId, int partition, RemoteSegment segment) {

@@ -45,6 +45,7 @@ public final class Broker implements AutoCloseable {
     private final ResourceStack resources = new ResourceStack();
     private final BrokerContext context;
     private final MetadataPublisher metadata;
+    private final ObjectStores stores;
     private final Replication replication;
     private final StateMachines machines;
     private final ControlPlane control;
@@ -65,6 +66,8 @@ public final class Broker implements AutoCloseable {
             FaultInjection faults = membership.faults();
             BrokerStorage storage = membership.storage();
             BrokerThreads threads = BrokerThreads.start(faults.dependencies().platform(), resources);
+            metadata = new MetadataPublisher(storage.loaded());
+            stores = new ObjectStores(settings.config(), faults.dependencies(), storage, metadata, threads, resources);
             context = new BrokerContext(
                     settings,
                     faults,
@@ -72,10 +75,9 @@ public final class Broker implements AutoCloseable {
                     membership.clock(),
                     threads,
                     node.network(),
-                    ObjectStores.open(settings.config(), faults.dependencies(), storage, threads, resources),
+                    stores.objects,
                     fatal,
                     resources);
-            metadata = new MetadataPublisher(storage.loaded());
             replication = new Replication(context, metadata, node.prober(), membership.detector());
             machines = new StateMachines(context, metadata, replication);
             control = new ControlPlane(
@@ -273,6 +275,7 @@ public final class Broker implements AutoCloseable {
         if (ready) {
             replication.elections.expectNewGroupsFrom(metadata.image().nextGroupId());
         }
+        stores.tick(machines.controller, metadata.image());
         machines.tick(control.controller, ready);
         backups.tick();
         listeners.tick(ready

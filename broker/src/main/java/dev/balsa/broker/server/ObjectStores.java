@@ -2,48 +2,92 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.ControllerVoter;
+import dev.balsa.broker.controller.Controller;
+import dev.balsa.broker.controller.StoreRegistrar;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.objectstore.NoObjectStorage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.PooledObjectStorage;
+import dev.balsa.broker.objectstore.SharedObjectStorage;
 import dev.balsa.log.io.DirectoryObjectStore;
 import dev.balsa.log.io.NioFileIo;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreProvider;
+import dev.balsa.raft.runtime.MonotonicClock;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.ServiceLoader;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** Opens the configured object store without contacting it, so that a broker starts while the store is down. */
 final class ObjectStores {
-    private ObjectStores() {}
+    final ObjectStorage objects;
+    private final @Nullable StoreRegistrar registrar;
 
-    static ObjectStorage open(
+    ObjectStores(
             BrokerConfig config,
             BrokerDependencies dependencies,
             BrokerStorage storage,
+            MetadataSource metadata,
             BrokerThreads threads,
             ResourceStack resources)
             throws IOException {
         ObjectKeys keys = new ObjectKeys(storage.identity().clusterId());
+        int brokerId = storage.identity().brokerId();
         String url = config.get(BrokerKeys.OBJECT_STORE_URL);
         ObjectStore supplied = dependencies.platform().objectStore().orElse(null);
         if (supplied == null && url.isEmpty()) {
-            return new NoObjectStorage(keys, storage.identity().brokerId());
+            objects = new NoObjectStorage(keys, brokerId);
+            registrar = null;
+            return;
         }
         Duration timeout = Duration.ofMillis(config.get(BrokerKeys.OBJECT_STORE_TIMEOUT_MS));
-        return resources.add(
-                "object store",
-                new PooledObjectStorage(
-                        supplied == null ? open(URI.create(url), timeout, config, dependencies) : supplied,
-                        url.isEmpty() ? "memory:" : url,
-                        keys,
-                        timeout,
-                        dependencies.platform()::workers,
-                        dependencies.clock()::nanos,
-                        threads::scheduleUnlessStopped));
+        MonotonicClock clock = dependencies.clock();
+        var pooled = new PooledObjectStorage(
+                supplied == null ? open(URI.create(url), timeout, config, dependencies) : supplied,
+                url.isEmpty() ? "memory:" : url,
+                keys,
+                timeout,
+                dependencies.platform()::workers,
+                clock::nanos,
+                threads::scheduleUnlessStopped);
+        resources.add("object store", pooled);
+        List<Integer> initialControllers =
+                storage.controllers().stream().map(ControllerVoter::brokerId).toList();
+        var shared = new SharedObjectStorage(
+                pooled,
+                brokerId,
+                () -> expected(metadata.image(), initialControllers),
+                clock::nanos,
+                threads::scheduleUnlessStopped);
+        objects = shared;
+        registrar = new StoreRegistrar(shared, clock, dependencies.ids());
+    }
+
+    void tick(Controller controller, MetadataImage image) {
+        if (registrar != null
+                && objects instanceof SharedObjectStorage shared
+                && image.featureLevel() >= FeatureLevel.OBJECT_STORAGE) {
+            registrar.tick(controller, image);
+            shared.tick();
+        }
+    }
+
+    private static SharedObjectStorage.Expected expected(MetadataImage image, List<Integer> initialControllers) {
+        // In a new cluster, the first broker to register must not be a majority by itself.
+        Set<Integer> nodes = new TreeSet<>(image.membership().controllersOr(initialControllers));
+        nodes.addAll(image.brokers().keySet());
+        nodes.removeIf(image::isDecommissioned);
+        return new SharedObjectStorage.Expected(image.backups().storeId(), List.copyOf(nodes));
     }
 
     private static ObjectStore open(URI url, Duration timeout, BrokerConfig config, BrokerDependencies dependencies)

@@ -69,6 +69,10 @@ record ClusterLayout(Path directory, int brokers, int port, List<String> control
         return new ClusterLayout(directory, count, port, controllers, secure);
     }
 
+    LocalStore store() {
+        return new LocalStore(directory);
+    }
+
     LocalSecurity security() {
         return new LocalSecurity(directory);
     }

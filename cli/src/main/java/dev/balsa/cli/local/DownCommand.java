@@ -5,6 +5,7 @@ import dev.balsa.cli.Json;
 import dev.balsa.cli.Profile;
 import dev.balsa.cli.Terminal;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -29,7 +30,9 @@ public final class DownCommand implements Callable<Integer> {
     @Mixin
     private ClusterDirectory directory = new ClusterDirectory();
 
-    @Option(names = "--purge", description = "Also delete the cluster's records, logs, options and certificates.")
+    @Option(
+            names = "--purge",
+            description = "Also delete the cluster's records, logs, options and certificates. Backups are kept.")
     private boolean purge;
 
     @Option(names = "--yes", description = "Skip the confirmation prompt.")
@@ -57,6 +60,11 @@ public final class DownCommand implements Callable<Integer> {
         if (purge) {
             cluster.purge();
             Profile.load(System.getenv()).forget(chosen);
+            Path store = cluster.layout().store().directory();
+            if (Files.exists(store)) {
+                terminal.progress("kept the backups in " + store
+                        + "; restore one after the next balsa up, or delete that directory");
+            }
             terminal.result(document, "deleted the cluster in " + chosen);
             return ExitCode.OK;
         }

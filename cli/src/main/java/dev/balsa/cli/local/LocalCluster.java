@@ -79,8 +79,9 @@ final class LocalCluster {
         if (layout.secure()) {
             layout.security().create(List.of("localhost", "127.0.0.1", "::1"), layout.bootstrap());
         }
+        Map<String, String> configs = layout.store().provide(spec.configs());
         for (int id : layout.brokerIds()) {
-            prepare(layout, id, spec.configs());
+            prepare(layout, id, configs);
         }
         // Last, so that an interrupted creation is repeated.
         layout.save();
@@ -111,8 +112,12 @@ final class LocalCluster {
             return new LocalCluster(layout);
         }
         ClusterLayout larger = layout.withBrokers(brokers);
+        // All brokers need the same store.
+        Map<String, String> configs = new LinkedHashMap<>(spec.configs());
+        configs.keySet().removeIf(name -> name.startsWith(LocalStore.OPTION_PREFIX));
+        configs.putAll(new LocalCluster(layout).storeOptions());
         for (int id = layout.brokers() + 1; id <= brokers; id++) {
-            prepare(larger, id, spec.configs());
+            prepare(larger, id, configs);
         }
         larger.save();
         return new LocalCluster(larger);
@@ -225,6 +230,7 @@ final class LocalCluster {
         if (layout.secure()) {
             Directories.delete(layout.security().directory());
         }
+        layout.store().purge();
         // Last, so that an interrupted purge can be repeated.
         Files.delete(layout.directory().resolve(ClusterLayout.FILE));
         if (!Files.isSymbolicLink(layout.directory())) {
@@ -318,6 +324,15 @@ final class LocalCluster {
             ignored.entrySet().removeAll(Units.expand(options).entrySet());
         }
         return List.copyOf(ignored.keySet());
+    }
+
+    Map<String, String> storeOptions() throws IOException {
+        Properties all = options(members().getFirst());
+        Map<String, String> store = new TreeMap<>();
+        all.stringPropertyNames().stream()
+                .filter(name -> name.startsWith(LocalStore.OPTION_PREFIX))
+                .forEach(name -> store.put(name, all.getProperty(name)));
+        return store;
     }
 
     private @Nullable String httpListener(int brokerId) throws IOException {

@@ -1,5 +1,6 @@
 package dev.balsa.cli.local;
 
+import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.PortBlock;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
@@ -8,6 +9,8 @@ import dev.balsa.cli.Profiles;
 import dev.balsa.cli.Terminal;
 import dev.balsa.cli.Units;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -77,6 +80,13 @@ public final class UpCommand implements Callable<Integer> {
                             + " in its directory, and further commands run as the administrator.")
     private boolean secure;
 
+    @Option(
+            names = "--object-store",
+            paramLabel = "URL",
+            description =
+                    "Store for the backups and tiered topics of a new cluster: file:/PATH or s3://BUCKET/PREFIX, which must exist (default: objects in the cluster's directory).")
+    private @Nullable String objectStore;
+
     private record Member(int id, String endpoint, @Nullable Long pid, boolean started) {}
 
     private record Addresses(
@@ -94,6 +104,10 @@ public final class UpCommand implements Callable<Integer> {
         if (anyPort && port != 0) {
             throw new CommandFailure(ExitCode.USAGE, "--port and --any-port conflict", "only one of them");
         }
+        if (objectStore != null) {
+            configs.put(LocalStore.URL, objectStore);
+        }
+        checkStoreUrl();
         Path chosen = directory != null
                 ? directory.toAbsolutePath().normalize()
                 : Profile.stateDirectory(System.getenv()).resolve("cluster");
@@ -103,6 +117,19 @@ public final class UpCommand implements Callable<Integer> {
         // Clusters prefer different blocks, so that a stopped one usually finds its ports free again.
         try (PortBlock ports = PortBlock.reserve(chosen.hashCode())) {
             return start(chosen, ports.first());
+        }
+    }
+
+    private void checkStoreUrl() {
+        try {
+            String url = BrokerKeys.OBJECT_STORE_URL.parse(configs.getOrDefault(LocalStore.URL, ""));
+            if (url.startsWith("file:")
+                    && !Files.isDirectory(Path.of(URI.create(url).getPath()))) {
+                throw new CommandFailure(ExitCode.USAGE, url + " is not a directory", "create or mount it");
+            }
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, String.valueOf(e.getMessage()), "balsa up --object-store s3://bucket/prefix");
         }
     }
 
@@ -166,6 +193,10 @@ public final class UpCommand implements Callable<Integer> {
             terminal.line("Kafka clients: " + String.join(",", kafka));
         }
         terminal.line("data and logs: " + layout.directory());
+        String store = cluster.storeOptions().getOrDefault(LocalStore.URL, "");
+        if (!store.isEmpty()) {
+            terminal.line("backups and tiered topics: " + store);
+        }
         if (layout.secure()) {
             terminal.line("CA and certificates (commands run as User:admin): "
                     + layout.security().directory());

@@ -1,7 +1,9 @@
 package dev.balsa.cli.local;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.config.PortBlock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +29,25 @@ class LocalClusterOptionsTest {
                 List.of("broker.rack", "fault.injection.enable"),
                 ignored(1, Map.of("broker.rack", "b", "fault.injection.enable", "true")));
         assertEquals(List.of(), ignored(2, Map.of("broker.rack", "b")));
+    }
+
+    @Test
+    void allBrokersShareAStoreWhoseBackupsSurviveAPurge() throws IOException {
+        LocalCluster cluster;
+        try (PortBlock ports = PortBlock.reserve()) {
+            cluster = LocalCluster.openOrCreate(directory, new LocalCluster.Spec(1, ports.first(), Map.of(), false));
+        }
+        assertEquals(List.of(LocalStore.URL), ignored(2, Map.of(LocalStore.URL, "s3://other")));
+        assertTrue(Files.readAllLines(cluster.process(2).config())
+                .contains(LocalStore.URL + "=" + cluster.storeOptions().get(LocalStore.URL)));
+
+        LocalStore store = cluster.layout().store();
+        Files.createDirectories(store.directory().resolve("clusters/c"));
+        Path backups = Files.createDirectory(store.directory().resolve("backups"));
+        cluster.purge();
+        assertTrue(Files.deleteIfExists(backups));
+        store.purge();
+        assertTrue(Files.notExists(store.directory()));
     }
 
     private List<String> ignored(int brokers, Map<String, String> options) throws IOException {

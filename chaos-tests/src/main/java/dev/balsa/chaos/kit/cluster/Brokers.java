@@ -116,6 +116,11 @@ public final class Brokers implements AutoCloseable {
             }
         }
         Map<String, String> all = new TreeMap<>(DEFAULTS);
+        all.put(
+                "object.store.url",
+                Files.createDirectories(janitor.directory().resolve("objects"))
+                        .toUri()
+                        .toString());
         all.putAll(options.configs());
         all.putAll(fixed);
         var _ = BrokerSettings.of(new ConfigReader().overrides(all).read());

@@ -1,0 +1,66 @@
+package dev.balsa.broker.objectstore;
+
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.log.io.ObjectStoreException;
+import java.io.IOException;
+import java.util.OptionalLong;
+
+/** Runs a check after every answer that a wrong store, such as an empty mount point, would also have given. */
+record CheckedStore(ObjectStore store, Check check) implements ObjectStore {
+    interface Check {
+        void run() throws IOException;
+    }
+
+    @Override
+    public void put(String key, long sizeBytes, Content content) throws IOException {
+        store.put(key, sizeBytes, content);
+        check.run();
+    }
+
+    @Override
+    public byte[] get(String key, long position, int length) throws IOException {
+        try {
+            return store.get(key, position, length);
+        } catch (ObjectStoreException e) {
+            throw checked(e);
+        }
+    }
+
+    @Override
+    public OptionalLong head(String key) throws IOException {
+        OptionalLong size = store.head(key);
+        if (size.isEmpty()) {
+            check.run();
+        }
+        return size;
+    }
+
+    @Override
+    public void copy(String fromKey, String toKey) throws IOException {
+        try {
+            store.copy(fromKey, toKey);
+        } catch (ObjectStoreException e) {
+            throw checked(e);
+        }
+    }
+
+    @Override
+    public Page list(String prefix, String token) throws IOException {
+        Page page = store.list(prefix, token);
+        check.run();
+        return page;
+    }
+
+    @Override
+    public void delete(String key) throws IOException {
+        store.delete(key);
+        check.run();
+    }
+
+    private ObjectStoreException checked(ObjectStoreException error) throws IOException {
+        if (error.kind() == ObjectStoreException.Kind.NOT_FOUND) {
+            check.run();
+        }
+        return error;
+    }
+}
