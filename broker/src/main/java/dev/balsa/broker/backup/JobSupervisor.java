@@ -7,6 +7,7 @@ import dev.balsa.proto.v1.BackupJobKind;
 import dev.balsa.proto.v1.BackupJobState;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,10 +21,10 @@ public final class JobSupervisor {
     private record Active(RunningJob job, JobRunner runner) {}
 
     private final BackupDependencies broker;
-    private final Restores restores;
+    private final Function<RunningJob, JobRunner> restores;
     private volatile @Nullable Active active;
 
-    public JobSupervisor(BackupDependencies broker, Restores restores) {
+    public JobSupervisor(BackupDependencies broker, Function<RunningJob, JobRunner> restores) {
         this.broker = broker;
         this.restores = restores;
     }
@@ -50,7 +51,7 @@ public final class JobSupervisor {
             var job = new RunningJob(
                     stored.get(), term, broker.controller(), broker.metadata(), broker.thread(), broker.clock());
             var started =
-                    new Active(job, stored.get().hasRestore() ? restores.runner(job) : new BackupRunner(broker, job));
+                    new Active(job, stored.get().hasRestore() ? restores.apply(job) : new BackupRunner(broker, job));
             active = started;
             LOG.info("{} is running", name(job.status()));
             run(started, MIN_BACKOFF_MS);

@@ -72,7 +72,7 @@ record BackupLayer(
             }
         };
         var logStarts = new LogStartService(context.identity(), machines.replicas, control.peerChannels);
-        var jobs = new JobSupervisor(dependencies, restores);
+        var jobs = new JobSupervisor(dependencies, restores::runner);
         return new BackupLayer(
                 new BackupApi(new BackupRequests(dependencies, controller, jobs, restores), access),
                 List.of(logStarts, new BackupPeerService(context.identity(), participant)),

@@ -1,0 +1,217 @@
+package dev.balsa.broker.backup;
+
+import dev.balsa.broker.api.CommonMessages;
+import dev.balsa.broker.api.Failures;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.routing.LeaderLookup;
+import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.controller.CommandReply;
+import dev.balsa.broker.controller.CommandResult;
+import dev.balsa.broker.controller.Controller;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.proto.internal.v1.AdvanceCutRequest;
+import dev.balsa.proto.internal.v1.AdvanceCutResponse;
+import dev.balsa.proto.internal.v1.CaptureToUpload;
+import dev.balsa.proto.internal.v1.UploadCapturesRequest;
+import dev.balsa.proto.internal.v1.UploadCapturesResponse;
+import dev.balsa.proto.v1.BackupJob;
+import dev.balsa.proto.v1.PartitionError;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.testing.MemoryObjectStore;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The controller's side of backups in virtual time, with one scripted broker that leads everything. */
+final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPeers, ObjectStorage {
+    private static final long TICK_MS = 50;
+
+    final MemoryObjectStore store = new MemoryObjectStore();
+
+    /** Such as {@code CAPTURE orders}. */
+    final List<String> steps = new ArrayList<>();
+
+    final BackupDependencies broker;
+    Predicate<String> rejects = _ -> false;
+    MetadataImage image = MetadataImage.EMPTY;
+    int term = 1;
+    long clockOffsetMs = 1_700_000_000_000L;
+
+    private final NavigableMap<Long, List<Runnable>> timers = new TreeMap<>();
+    private final JobSupervisor jobs;
+    private final BackupScheduler scheduler;
+    private long nanos;
+    private long nextId;
+
+    ScriptedBackupCluster() throws ConfigException {
+        ControlThread thread = (task, delayNanos) -> timers.computeIfAbsent(nanos + delayNanos, _ -> new ArrayList<>())
+                .add(task);
+        broker = new BackupDependencies(
+                this,
+                () -> image,
+                this,
+                this,
+                this,
+                new ConfigReader().read(),
+                thread,
+                () -> nanos,
+                () -> ClusterTime.of(clockOffsetMs + TimeUnit.NANOSECONDS.toMillis(nanos)),
+                () -> new UUID(0, ++nextId));
+        jobs = new JobSupervisor(broker, job -> () -> job.fail("unexpected restore"));
+        scheduler = new BackupScheduler(broker);
+        apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST));
+    }
+
+    void apply(MetadataRecord record) {
+        image = new ImageBuilder(image)
+                .version(image.version() + 1)
+                .apply(record)
+                .image();
+    }
+
+    void createTopics(String... names) {
+        for (String name : names) {
+            UUID id = broker.ids().get();
+            apply(new MetadataRecord.TopicCreated(name, id, 1, new TreeMap<>()));
+            apply(new MetadataRecord.PartitionCreated(
+                    id, new PartitionImage(0, new RaftGroupId(image.nextGroupId()), List.of(new ReplicaId(1, id)))));
+        }
+    }
+
+    /** Returns the backup id. */
+    String startBackup() throws FailureException {
+        BackupJob job = BackupChanges.newJob(broker, "");
+        apply(new MetadataRecord.BackupsChanged(BackupChanges.start(image, job, false, false)));
+        return job.getBackupId();
+    }
+
+    BackupJob newestJob() {
+        return jobs.withProgress(image.backups().jobs().getFirst().getJob());
+    }
+
+    void runSeconds(int seconds) {
+        for (long ms = 0; ms < TimeUnit.SECONDS.toMillis(seconds); ms += TICK_MS) {
+            nanos += TimeUnit.MILLISECONDS.toNanos(TICK_MS);
+            jobs.tick();
+            scheduler.tick();
+            while (!timers.isEmpty() && timers.firstKey() <= nanos) {
+                timers.pollFirstEntry().getValue().forEach(Runnable::run);
+            }
+        }
+    }
+
+    @Override
+    public CompletableFuture<CommandReply> submit(ControllerCommand command, long deadlineNanos) {
+        return Futures.of(() -> {
+            execute(command);
+            return new CommandReply(new CommandResult.ClusterChanged(), image.version());
+        });
+    }
+
+    @Override
+    public <T extends @Nullable Object> CompletableFuture<T> submit(Pool pool, Task<T> task) {
+        try {
+            return CompletableFuture.completedFuture(task.run(store));
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private void execute(ControllerCommand command) throws FailureException {
+        if (command instanceof ControllerCommand.Conditional conditional) {
+            conditional.condition().check(image);
+            execute(conditional.command());
+            return;
+        }
+        var backups = (ControllerCommand.ChangeBackups) command;
+        for (ControllerCommand other : backups.before()) {
+            execute(other);
+        }
+        apply(new MetadataRecord.BackupsChanged(backups.change().apply(image)));
+    }
+
+    @Override
+    public CompletableFuture<MetadataImage> read(long deadlineNanos) {
+        return CompletableFuture.completedFuture(image);
+    }
+
+    @Override
+    public int leadingTerm() {
+        return term;
+    }
+
+    @Override
+    public Route find(PartitionId partition) {
+        return new Route.Known(RaftGroupId.METADATA, new LeaderAddress(1, "", 1));
+    }
+
+    @Override
+    public String endpoint(int brokerId) {
+        return "";
+    }
+
+    @Override
+    public CompletableFuture<AdvanceCutResponse> advance(int brokerId, AdvanceCutRequest request) {
+        String step = request.getStep().name().substring("CUT_STEP_".length());
+        if (request.getGroupIdsCount() == 0) {
+            steps.add(step);
+        }
+        var response = AdvanceCutResponse.newBuilder();
+        for (long group : request.getGroupIdsList()) {
+            var result = response.addResultsBuilder();
+            perform(step, group).ifPresent(result::setError);
+        }
+        return CompletableFuture.completedFuture(response.build());
+    }
+
+    @Override
+    public CompletableFuture<UploadCapturesResponse> upload(int brokerId, UploadCapturesRequest request) {
+        var response = UploadCapturesResponse.newBuilder();
+        for (CaptureToUpload capture : request.getCapturesList()) {
+            var result = response.addResultsBuilder().setGroupId(capture.getGroupId());
+            perform("UPLOAD", capture.getGroupId()).ifPresent(result::setError);
+        }
+        return CompletableFuture.completedFuture(response.build());
+    }
+
+    private Optional<PartitionError> perform(String step, long group) {
+        steps.add(step + " "
+                + Objects.requireNonNull(image.partition(new RaftGroupId(group)))
+                        .topic());
+        return rejects.test(steps.getLast())
+                ? Optional.of(CommonMessages.toPartitionError(Failures.noLeader("scripted")))
+                : Optional.empty();
+    }
+
+    @Override
+    public String url() {
+        return "memory:";
+    }
+
+    @Override
+    public ObjectKeys keys() {
+        return new ObjectKeys("cluster");
+    }
+}
