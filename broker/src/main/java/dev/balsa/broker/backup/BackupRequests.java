@@ -7,6 +7,7 @@ import dev.balsa.broker.api.admin.BackupApi;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.controller.RestoreRequest;
 import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -16,6 +17,7 @@ import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
+import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.proto.v1.CancelRestoreResponse;
 import dev.balsa.proto.v1.CreateBackupRequest;
 import dev.balsa.proto.v1.GetBackupStatusResponse;
@@ -24,6 +26,7 @@ import dev.balsa.proto.v1.RestoreBackupRequest;
 import dev.balsa.proto.v1.VerifyBackupRequest;
 import dev.balsa.proto.v1.VerifyBackupResponse;
 import java.util.Comparator;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -136,7 +139,22 @@ public final class BackupRequests implements BackupApi.Operations {
 
     @Override
     public CompletableFuture<CancelRestoreResponse> cancelRestore(RequestContext context) {
-        return controller.read(context.timeoutNanos()).thenApply(_ -> CancelRestoreResponse.getDefaultInstance());
+        var response = CancelRestoreResponse.newBuilder();
+        ControllerCommand.BackupChange cancel = image -> {
+            StoredBackupJob running = image.backups().runningRestore().orElse(null);
+            if (running == null) {
+                return image.backups();
+            }
+            response.setJob(running.getJob().toBuilder()
+                    .setState(BackupJobState.BACKUP_JOB_STATE_FAILED)
+                    .clearPhase()
+                    .setError("cancelled by an operator"));
+            return image.backups()
+                    .withJob(running.toBuilder().setJob(response.getJob()).build());
+        };
+        var command = new ControllerCommand.ChangeBackups(
+                cancel, List.of(new ControllerCommand.Restore(new RestoreRequest.RollBack())));
+        return controller.submit(context, command, context.timeoutNanos()).thenApply(_ -> response.build());
     }
 
     private CompletableFuture<CommandResult> commitDeletion(RequestContext context, String backupId) {

@@ -91,6 +91,7 @@ final class CommandEvaluator {
     }
 
     private CommandDecision decide(MetadataImage image, ControllerCommand command) throws FailureException {
+        RestoreControl.checkAllowed(image, command);
         return switch (command) {
             case Conditional conditional -> {
                 conditional.condition().check(image);
@@ -118,6 +119,10 @@ final class CommandEvaluator {
             case RaiseFeatureLevel raise -> FeatureControl.raise(image, raise.level(), FeatureRange.SUPPORTED);
             case ControllerCommand.ChangeSecurity change -> SecurityControl.decide(image, change.request());
             case ControllerCommand.ChangeBackups change -> changeBackups(image, change);
+            case ControllerCommand.Restore restore ->
+                new CommandDecision(
+                        new RestoreControl(image, settings, live, unregistered(image)).decide(restore.request()),
+                        new CommandResult.ClusterChanged());
             case FenceDirectories fence -> fence(image, fence.directories());
             case ControllerCommand.CutPartitions cut ->
                 new CommandDecision(
@@ -220,7 +225,7 @@ final class CommandEvaluator {
                     ErrorReason.INVALID_REQUEST,
                     "a replica assignment implies the number of partitions and the replication factor; omit both");
         }
-        checkPartitionCount(image, partitions, partitions);
+        checkPartitionCount(settings, image, partitions, partitions);
         CommandDecision decision = newTopic(image, requested.name(), partitions, factor, configs, assignments);
         CapacityCheck.require(image, decision.records(), live);
         return requested.validateOnly() ? new CommandDecision(List.of(), decision.result()) : decision;
@@ -232,7 +237,7 @@ final class CommandEvaluator {
         if (present != null) {
             return new CommandDecision(List.of(), new CommandResult.TopicChanged(present, List.of()));
         }
-        checkPartitionCount(image, requested.partitions(), requested.partitions());
+        checkPartitionCount(settings, image, requested.partitions(), requested.partitions());
         int replicationFactor = requested.replicationFactor() == 0
                 ? automaticReplicationFactor(image, false)
                 : replicationFactor(image, requested.replicationFactor());
@@ -267,7 +272,7 @@ final class CommandEvaluator {
                     "topic " + topic.name() + " has " + present + " partitions and cannot have "
                             + requested.partitions() + ": the count can only increase; specify a larger total");
         }
-        checkPartitionCount(image, requested.partitions(), requested.partitions() - present);
+        checkPartitionCount(settings, image, requested.partitions(), requested.partitions() - present);
         List<MetadataRecord> records = placePartitions(image, topic, requested.partitions(), requested.assignments());
         CapacityCheck.require(image, records, live);
         return new CommandDecision(
@@ -305,7 +310,8 @@ final class CommandEvaluator {
         return topic;
     }
 
-    private void checkPartitionCount(MetadataImage image, int total, int added) throws FailureException {
+    static void checkPartitionCount(ControllerSettings settings, MetadataImage image, int total, int added)
+            throws FailureException {
         if (total < 1 || total > settings.maxPartitionsPerTopic()) {
             throw failure(
                     ErrorReason.INVALID_PARTITIONS,

@@ -172,6 +172,8 @@ public sealed interface ControllerCommand {
         }
     }
 
+    record Restore(RestoreRequest request) implements ControllerCommand {}
+
     record ChangeSecurity(SecurityRequest request) implements ControllerCommand {}
 
     /** Tests the metadata as it is after all earlier commands, committed or not. Runs on the event loop. */

@@ -33,8 +33,12 @@ final class TieringOptions {
      */
     static void check(MetadataImage image, TopicImage topic, boolean hasObjectStore) throws FailureException {
         TopicImage existing = image.topic(topic.id());
-        Map<String, String> before = existing == null ? Map.of() : existing.configs();
-        Map<String, String> after = topic.configs();
+        check(image, existing == null ? Map.of() : existing.configs(), topic.configs(), hasObjectStore);
+    }
+
+    static void check(
+            MetadataImage image, Map<String, String> before, Map<String, String> after, boolean hasObjectStore)
+            throws FailureException {
         boolean wasTiered = isSet(TopicOption.REMOTE_STORAGE_ENABLE, before);
         if (!isSet(TopicOption.REMOTE_STORAGE_ENABLE, after)) {
             if (wasTiered && !isSet(TopicOption.REMOTE_LOG_DELETE_ON_DISABLE, after)) {

@@ -11,7 +11,9 @@ import java.util.Set;
 public final class TopicName {
     public static final int MAX_LENGTH = 249;
 
-    public static final Set<String> INTERNAL = Set.of("__metadata", "__groups", "__transactions");
+    public static final String TRANSACTIONS = "__transactions";
+
+    public static final Set<String> INTERNAL = Set.of("__metadata", "__groups", TRANSACTIONS);
 
     private static final int MAX_ECHOED_CHARS = 40;
 

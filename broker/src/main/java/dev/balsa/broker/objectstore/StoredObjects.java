@@ -59,7 +59,7 @@ public final class StoredObjects {
             throw new IOException("the object " + key + " exceeds the limit of " + MAX_BYTES + " bytes");
         }
         StoredObject object = describe(key, content);
-        if (store.head(key).orElse(-1) != content.length || !matches(store, object)) {
+        if (!isIntact(store, object)) {
             store.put(key, content);
             verify(store, object);
         }
@@ -85,6 +85,11 @@ public final class StoredObjects {
         if (!matches(store, object)) {
             throw damaged(object.getKey());
         }
+    }
+
+    /** Like {@link #verify}, but returns false for a missing or damaged object. */
+    public static boolean isIntact(ObjectStore store, StoredObject object) throws IOException {
+        return store.head(object.getKey()).orElse(-1) == object.getSizeBytes() && matches(store, object);
     }
 
     private static boolean matches(ObjectStore store, StoredObject object) throws IOException {

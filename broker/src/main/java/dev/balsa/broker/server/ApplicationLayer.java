@@ -123,7 +123,7 @@ record ApplicationLayer(
         var activity = new ActivityHistory(brokerId, clock);
         var classicGroups = new ClassicGroupApi(groups, metadata, clock, access, interception);
         var faults = context.faults().api(brokerId, access);
-        var backups = BackupLayer.of(context, metadata, machines, control, controller, access);
+        var backups = BackupLayer.of(context, metadata, replication, machines, control, controller, access);
         var api = new BrokerApi(
                 context.identity(),
                 new ProduceApi(

@@ -1,7 +1,5 @@
 package dev.balsa.broker.server;
 
-import dev.balsa.broker.api.Failures;
-import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.admin.BackupApi;
 import dev.balsa.broker.api.routing.ControllerRouter;
@@ -11,21 +9,23 @@ import dev.balsa.broker.backup.BackupRequests;
 import dev.balsa.broker.backup.BackupScheduler;
 import dev.balsa.broker.backup.ControlThread;
 import dev.balsa.broker.backup.GarbageCollector;
-import dev.balsa.broker.backup.JobRunner;
 import dev.balsa.broker.backup.JobSupervisor;
 import dev.balsa.broker.backup.Restores;
-import dev.balsa.broker.backup.RunningJob;
+import dev.balsa.broker.backup.restore.BackupRestorer;
+import dev.balsa.broker.backup.restore.RestoreAgent;
+import dev.balsa.broker.backup.restore.RestoreDependencies;
 import dev.balsa.broker.controller.ControllerCommand;
-import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.coordinator.group.GroupTopic;
+import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.partition.backup.PartitionCaptures;
 import dev.balsa.broker.peer.BackupClient;
 import dev.balsa.broker.peer.BackupPeerService;
 import dev.balsa.broker.peer.LogStartService;
-import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.broker.peer.RestoreClient;
+import dev.balsa.broker.peer.RestorePeerService;
 import io.grpc.BindableService;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /** Connects backups and restores with this broker's replicas, its controller and the other brokers. */
 record BackupLayer(
@@ -38,6 +38,7 @@ record BackupLayer(
     static BackupLayer of(
             BrokerContext context,
             MetadataSource metadata,
+            Replication replication,
             StateMachines machines,
             ControlPlane control,
             ControllerRouter controller,
@@ -60,26 +61,49 @@ record BackupLayer(
                 context.clock(),
                 context.clusterClock(),
                 context.dependencies().ids());
-        Restores restores = new Restores() {
-            @Override
-            public CompletableFuture<ControllerCommand> prepare(StoredBackupJob job, MetadataImage image) {
-                return Futures.failed(Failures.invalid("this version cannot restore backups"));
-            }
-
-            @Override
-            public JobRunner runner(RunningJob job) {
-                return () -> job.fail("this version cannot restore backups");
-            }
-        };
         var logStarts = new LogStartService(context.identity(), machines.replicas, control.peerChannels);
+        var agent = new RestoreAgent(
+                metadata,
+                machines.replicas,
+                machines::restores,
+                machines.coordinators,
+                machines.transactions,
+                context.clock());
+        Restores restores = restorer(context, replication, control, agent, thread);
         var jobs = new JobSupervisor(dependencies, restores::runner);
         return new BackupLayer(
                 new BackupApi(new BackupRequests(dependencies, controller, jobs, restores), access),
-                List.of(logStarts, new BackupPeerService(context.identity(), participant)),
+                List.of(
+                        logStarts,
+                        new BackupPeerService(context.identity(), participant),
+                        new RestorePeerService(context.identity(), agent)),
                 participant,
                 jobs,
                 new BackupScheduler(dependencies),
                 new GarbageCollector(dependencies, logStarts));
+    }
+
+    private static Restores restorer(
+            BrokerContext context,
+            Replication replication,
+            ControlPlane control,
+            RestoreAgent agent,
+            ControlThread thread) {
+        BrokerSettings settings = context.settings();
+        int factor = settings.groupTopicReplicationFactor();
+        return new BackupRestorer(new RestoreDependencies(
+                context.objects(),
+                agent.metadata(),
+                control.leaders,
+                control.session::isAlive,
+                replication::batchLimit,
+                new RestoreClient(context.identity().clusterId(), control.peerChannels, context.brokerId(), agent),
+                new ControllerCommand.CreateInternalTopic(GroupTopic.NAME, settings.groupTopicPartitions(), factor),
+                new ControllerCommand.CreateInternalTopic(
+                        TransactionCoordinators.TOPIC, settings.transactionTopicPartitions(), factor),
+                settings.authorization().isEnabled(),
+                context.dependencies().ids(),
+                thread));
     }
 
     /** Control thread only. */

@@ -95,7 +95,7 @@ final class Replication {
         return limit;
     }
 
-    private BatchLimit batchLimit(int brokerId) {
+    BatchLimit batchLimit(int brokerId) {
         int maxBytes = brokerId == context.brokerId() ? maxBatchBytes : transport.maxBatchBytes(brokerId);
         return maxBytes == 0 ? BatchLimit.HIGHEST : BatchLimit.ofMemory(brokerId, maxBytes);
     }

@@ -26,13 +26,17 @@ import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.RestoreSource;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -534,5 +538,47 @@ class CommandEvaluatorTest {
         assertRejected(
                 ErrorReason.INVALID_REPLICA_ASSIGNMENT,
                 new CreateTopic("minority", 0, 0, Map.of(), false, List.of(List.of(1, 2))));
+    }
+
+    @Test
+    void restoreFitsTheClusterAndRollsBackOnlyItsOwnTopic() throws FailureException {
+        image = new ImageBuilder(image)
+                .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST))
+                .image();
+        execute(topic("other", 1, 1));
+        StoredBackupJob.Builder job = StoredBackupJob.newBuilder();
+        job.getJobBuilder().setState(BackupJobState.BACKUP_JOB_STATE_RUNNING);
+        job.getRestoreBuilder().setTopic("other").setNewName("copy");
+        execute(new ControllerCommand.ChangeBackups(before -> before.backups().started(job.build())));
+        assertRejected(ErrorReason.NO_LEADER, topic("copy", 1, 1));
+        assertRejected(ErrorReason.INVALID_PARTITIONS, restoreCopy(10_001));
+        execute(restoreCopy(1));
+        execute(restoreCopy(1));
+        assertEquals(3, assignment("copy").getFirst().size());
+        assertEquals(
+                Map.of("min.insync.replicas", "2"),
+                requireNonNull(image.topic("copy")).configs());
+
+        var rollBack = new ControllerCommand.Restore(new RestoreRequest.RollBack());
+        execute(rollBack);
+        assertEquals(Set.of("other"), image.topics().keySet());
+        execute(restoreCopy(1));
+        execute(new ControllerCommand.FenceDirectories(List.of(broker(3, 3).replicaId())));
+        execute(rollBack);
+        assertEquals(Set.of("copy", "other"), image.topics().keySet(), "the recovery may have lost the job's end");
+    }
+
+    private ControllerCommand restoreCopy(int partitions) {
+        var topic = new RestoreRequest.Topic(
+                "copy",
+                nextId(),
+                5,
+                /* mayShrink= */ true,
+                Map.of("min.insync.replicas", "3"),
+                Map.of(),
+                Map.of(),
+                Collections.nCopies(partitions, new RestoreSource("key", 1, 1)));
+        return new ControllerCommand.Restore(
+                new RestoreRequest.CreateTopics(List.of(topic), /* validateOnly= */ false));
     }
 }

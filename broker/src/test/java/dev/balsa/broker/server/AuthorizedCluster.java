@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.awaitility.Awaitility;
@@ -46,6 +47,10 @@ final class AuthorizedCluster implements AutoCloseable {
     private final HttpClient http;
 
     AuthorizedCluster(Path directory) throws Exception {
+        this(directory, _ -> {});
+    }
+
+    AuthorizedCluster(Path directory, Consumer<LocalBrokers> configure) throws Exception {
         CertificateAuthority authority = CertificateAuthority.openOrCreate(directory.resolve("certificates"));
         CertificateAuthority.Issued broker =
                 authority.issue("broker", List.of("127.0.0.1"), Instant.now().plus(Duration.ofDays(365)));
@@ -62,6 +67,7 @@ final class AuthorizedCluster implements AutoCloseable {
                 .option("auto.create.topics.enable", "true")
                 .option("offsets.topic.num.partitions", "3")
                 .option("transaction.state.log.num.partitions", "3");
+        configure.accept(brokers);
         for (int id : BROKERS) {
             brokers.option("http.listener", "127.0.0.1:" + brokers.frontEndPort(id))
                     .start(id);

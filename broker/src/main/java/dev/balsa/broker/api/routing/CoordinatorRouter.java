@@ -80,6 +80,10 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
     /** Runs the action on the local replica of a partition, which may be a follower. */
     public final <T> CompletableFuture<T> onReplica(int partition, Function<C, CompletableFuture<T>> action) {
         C coordinator = coordinators.find(partition);
+        Failure restoring = leaders.restoreInProgress(topic.name());
+        if (restoring != null) {
+            return Futures.failed(restoring);
+        }
         return coordinator == null ? noCoordinator() : action.apply(coordinator);
     }
 
@@ -120,6 +124,10 @@ public abstract class CoordinatorRouter<C extends Coordinator> {
     private CompletableFuture<CoordinatorLocation> locate(String key) {
         CompletableFuture<Boolean> created = Futures.attempt(() -> {
             check(key);
+            Failure restoring = leaders.restoreInProgress(topic.name());
+            if (restoring != null) {
+                throw restoring.toException();
+            }
             return partitions() == 0 ? topic.ensure() : CompletableFuture.completedFuture(true);
         });
         return created.thenCompose(_ -> {

@@ -1,5 +1,6 @@
 package dev.balsa.broker.api.routing;
 
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -16,6 +17,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Resolves partitions to leaders by joining the metadata image with the leadership table. */
 public final class KnownLeaders implements LeaderLookup {
@@ -55,6 +57,11 @@ public final class KnownLeaders implements LeaderLookup {
         }
         RaftGroupId group = partitions.get(partition.partition()).group();
         return new Route.Known(group, leaderForClient(group));
+    }
+
+    @Override
+    public @Nullable Failure restoreInProgress(String topic) {
+        return metadata.image().backups().restoreInProgress(topic);
     }
 
     /** Hastens the elections of the topic's partitions. Clients that know no leader only poll the metadata. */

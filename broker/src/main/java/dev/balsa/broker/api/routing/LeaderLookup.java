@@ -4,6 +4,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.raft.RaftGroupId;
+import org.jspecify.annotations.Nullable;
 
 /** This broker's possibly stale view of partitions and their leaders. Thread-safe and non-blocking. */
 public interface LeaderLookup {
@@ -12,6 +13,11 @@ public interface LeaderLookup {
 
     /** Returns the host:port of a broker's client listener, or an empty string if it is unknown. */
     String endpoint(int brokerId);
+    /** Returns a retriable error while the topic is being restored from a backup, and otherwise null. */
+    default @Nullable Failure restoreInProgress(String topic) {
+        return null;
+    }
+
     /** Adds the leader's endpoint to an error from a replica, which knows its leader only by id. */
     default Failure withEndpoint(Failure failure) {
         LeaderAddress leader = failure.leader();

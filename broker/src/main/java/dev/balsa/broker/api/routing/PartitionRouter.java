@@ -16,6 +16,7 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.RaftGroupId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -68,6 +69,10 @@ public final class PartitionRouter {
         } catch (FailureException e) {
             return new Target.Unavailable(e.failure());
         }
+        Failure restoring = lookup.restoreInProgress(partition.topic());
+        if (restoring != null) {
+            return new Target.Unavailable(restoring);
+        }
         PartitionReplica replica = replicas.find(partition);
         if (replica != null && replica.view().leads()) {
             return new Target.Local(replica);
@@ -92,7 +97,8 @@ public final class PartitionRouter {
         if (lookup.find(beyond) instanceof LeaderLookup.Route.UnknownPartition(int count)) {
             return count;
         }
-        throw unknownTopic(beyond).toException();
+        throw Objects.requireNonNullElse(lookup.restoreInProgress(topic), unknownTopic(beyond))
+                .toException();
     }
 
     /** Returns the partition's Raft group, which differs if its topic is deleted and created again. */
@@ -117,7 +123,10 @@ public final class PartitionRouter {
      */
     public @Nullable PartitionReplica localMember(PartitionId partition) {
         PartitionReplica replica = TopicName.isInternal(partition.topic()) ? null : replicas.find(partition);
-        return replica != null && replica.isMember() && group(partition).equals(Optional.of(replica.group()))
+        return replica != null
+                        && replica.isMember()
+                        && lookup.restoreInProgress(partition.topic()) == null
+                        && group(partition).equals(Optional.of(replica.group()))
                 ? replica
                 : null;
     }

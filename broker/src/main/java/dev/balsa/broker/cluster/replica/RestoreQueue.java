@@ -48,6 +48,7 @@ final class RestoreQueue {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreQueue.class);
 
     private static final int MAX_ACTIVE = 16;
+    private static final int MIN_PERMANENT_REPEATS = 2;
     /** Downloaded and not yet durable. A larger object is processed alone. */
     private static final long MAX_BUFFERED_BYTES = 16 << 20;
 
@@ -69,6 +70,7 @@ final class RestoreQueue {
         boolean isWriting;
         boolean hasFailed;
         long retryNanos;
+        int repeats;
         Runnable whenWritten = () -> {};
 
         Waiting(PartitionLog log) {
@@ -309,7 +311,9 @@ final class RestoreQueue {
         if (before == null || before.error().isEmpty()) {
             LOG.warn("{}: the restore is delayed: {}", replica.log, error);
         }
-        report(replica, error, isPermanent);
+        // A single bad response of the store must not end the restore.
+        replica.repeats = before != null && before.error().equals(error) ? replica.repeats + 1 : 0;
+        report(replica, error, isPermanent && replica.repeats >= MIN_PERMANENT_REPEATS);
         replica.hasFailed = true;
         replica.retryNanos = dependencies.clock().nanos() + RETRY_NANOS;
     }

@@ -58,6 +58,23 @@ final class TransactionCodec {
                 .build();
     }
 
+    /**
+     * Returns an exported id with all of its epochs used up. That fences every producer of the original cluster, which
+     * may have gone on after the backup, and gives the next owner a new producer id.
+     */
+    static TransactionalId imported(StoredTransactionalId message) {
+        return new TransactionalId(
+                message.getName(),
+                new ProducerEpoch(message.getProducerId(), Short.MAX_VALUE),
+                new Owner("", Short.MAX_VALUE, message.getTimeoutMs(), /* isUnused= */ false),
+                /* transactionNumber= */ 0,
+                /* updatedAtMs= */ 0,
+                /* open= */ null,
+                /* ended= */ null,
+                List.of(),
+                writes(message));
+    }
+
     private static StoredTransactionalId.Builder message(TransactionalId id) {
         StoredTransactionalId.Builder message = StoredTransactionalId.newBuilder()
                 .setName(id.name())
@@ -135,10 +152,14 @@ final class TransactionCodec {
                 message.hasOpen() ? new Open(open.getStartedAtMs(), groups(open.getParticipantsList())) : null,
                 message.hasEnded() ? ended(message.getEnded()) : null,
                 message.getMarkersList().stream().map(TransactionCodec::marker).toList(),
-                new Writes(
-                        request(message.getLatestWrite()),
-                        request(message.getCommittedWrite()),
-                        List.copyOf(message.getBaseOffsetsList())));
+                writes(message));
+    }
+
+    private static Writes writes(StoredTransactionalId message) {
+        return new Writes(
+                request(message.getLatestWrite()),
+                request(message.getCommittedWrite()),
+                List.copyOf(message.getBaseOffsetsList()));
     }
 
     private static Ended ended(StoredEndedTransaction message) throws IOException {

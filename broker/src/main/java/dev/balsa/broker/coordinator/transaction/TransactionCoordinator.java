@@ -9,6 +9,7 @@ import dev.balsa.broker.limit.Rejections;
 import dev.balsa.broker.replication.statemachine.StateMachine;
 import dev.balsa.broker.replication.statemachine.StateMachineRuntime;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.StoredTransactionalId;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.runtime.RaftGroup;
 import java.io.IOException;
@@ -88,6 +89,8 @@ public final class TransactionCoordinator extends Coordinator {
             case TransactionRequest.Register register -> register.participants().size();
             case TransactionRequest.EndWrite end ->
                 Objects.requireNonNullElse(end.baseOffsets(), List.of()).size();
+            case TransactionRequest.Import(TransactionalId id) ->
+                id.writes().baseOffsets().size();
             default -> 0;
         };
         TransactionCommand command = new TransactionCommand(
@@ -136,6 +139,12 @@ public final class TransactionCoordinator extends Coordinator {
                 .thenCompose(isUnbroken -> isUnbroken
                         ? CompletableFuture.completedFuture(null)
                         : CompletableFuture.failedFuture(CommitHold.broken()));
+    }
+
+    /** Adds an id of a {@link CoordinatorCapture}, unless it exists. Its expiry counts from now. */
+    public CompletableFuture<TransactionReply> importId(StoredTransactionalId id, long deadlineNanos) {
+        return submit(
+                new TransactionRequest.Import(TransactionCodec.imported(id)), OptionalLong.empty(), deadlineNanos);
     }
 
     /** The committed state of this replica, which may be stale. */

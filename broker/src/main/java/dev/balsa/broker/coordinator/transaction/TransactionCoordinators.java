@@ -5,6 +5,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionalId.Outcome;
 import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.limit.Rejections;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.raft.runtime.RaftHost;
 import java.util.List;
@@ -14,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /** The registry of this broker's transaction coordinator replicas. Thread-safe. */
 public final class TransactionCoordinators extends CoordinatorRegistry<TransactionCoordinator, StoredTransactions> {
     /** The internal topic that stores transactional ids. */
-    public static final String TOPIC = "__transactions";
+    public static final String TOPIC = TopicName.TRANSACTIONS;
 
     private final TransactionDependencies dependencies;
     private final Map<Outcome, Long> ended = new ConcurrentHashMap<>();

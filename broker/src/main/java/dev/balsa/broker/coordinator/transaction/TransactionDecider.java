@@ -66,7 +66,17 @@ final class TransactionDecider {
             case TransactionRequest.TimeOut timeOut -> timeOut(timeOut);
             case TransactionRequest.Complete complete -> complete(complete);
             case TransactionRequest.Expire expire -> expire(expire);
+            case TransactionRequest.Import(TransactionalId id) -> importId(id);
         };
+    }
+
+    private TransactionReply importId(TransactionalId id) throws FailureException {
+        if (state.find(id.name()) != null) {
+            return new Done(false);
+        }
+        checkRoomForId();
+        store(id);
+        return new Done(true);
     }
 
     private TransactionReply init(TransactionRequest.Init init, OptionalLong spare, boolean retiresProducerId)
@@ -108,12 +118,7 @@ final class TransactionDecider {
             throws FailureException {
         TransactionalId id = state.find(name);
         if (id == null) {
-            if (state.ids().sizes().count() >= settings.maxIds()) {
-                throw TransactionErrors.tooManyIds();
-            }
-            if (state.ids().sizes().idleBytes() >= settings.maxStateBytes() + settings.cacheBytes()) {
-                throw TransactionErrors.awaitingCheckpoint();
-            }
+            checkRoomForId();
             Owner first = new Owner(instanceId, (short) 0, timeoutMs, true);
             return spare.isEmpty() ? null : TransactionalId.create(name, spare.getAsLong(), first);
         }
@@ -127,6 +132,15 @@ final class TransactionDecider {
         return id.end(Outcome.ABORTED, next)
                 .withEnded(kept)
                 .withOwner(new Owner(instanceId, next.epoch(), timeoutMs, true));
+    }
+
+    private void checkRoomForId() throws FailureException {
+        if (state.ids().sizes().count() >= settings.maxIds()) {
+            throw TransactionErrors.tooManyIds();
+        }
+        if (state.ids().sizes().idleBytes() >= settings.maxStateBytes() + settings.cacheBytes()) {
+            throw TransactionErrors.awaitingCheckpoint();
+        }
     }
 
     private static @Nullable ProducerEpoch successor(ProducerEpoch producer, OptionalLong spare) {

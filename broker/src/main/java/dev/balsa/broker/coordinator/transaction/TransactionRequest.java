@@ -76,6 +76,14 @@ public sealed interface TransactionRequest {
         }
     }
 
+    /** Adds an id from a backup, unless it exists. */
+    record Import(TransactionalId id) implements TransactionRequest {
+        @Override
+        public String transactionalId() {
+            return id.name();
+        }
+    }
+
     /** The transaction with this number has exceeded its timeout. */
     record TimeOut(String transactionalId, long transactionNumber) implements TransactionRequest {}
 

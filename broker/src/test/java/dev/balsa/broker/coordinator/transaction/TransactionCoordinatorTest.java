@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.coordinator.CoordinatorCapture;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
@@ -19,6 +20,7 @@ import dev.balsa.broker.testing.NoReassignment;
 import dev.balsa.broker.testing.TestRetention;
 import dev.balsa.broker.testing.TestState;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.StoredTransactionalId;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.core.RaftSettings;
@@ -32,9 +34,12 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Marker delivery and timers, on Raft groups that the test drives manually. */
 class TransactionCoordinatorTest {
@@ -222,6 +227,101 @@ class TransactionCoordinatorTest {
 
         tick(EXPIRATION_MS);
         assertNull(state());
+    }
+
+    @Test
+    void holdWaitsForDecisionsInFlightAndTheirMarkers() {
+        var _ = submit(new TransactionRequest.End(first, true, false));
+        var held = hold("cut", 5_000);
+        assertFalse(held.isDone());
+        replica.raft.commitAll();
+        sent.removeFirst().result().complete(null);
+        tick(200);
+        assertFalse(held.isDone());
+        sent.removeFirst().result().complete(null);
+        replica.raft.run();
+        held.resultNow().close();
+        assertTrue(release("cut"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"new epoch", "same epoch", "write"})
+    void heldCommitWaitsAloneAndOutlastsItsTransactionTimeout(String kind) {
+        tick(TIMEOUT_MS - 200);
+        hold("cut", 5_000).resultNow().close();
+        var commit = submit(
+                kind.equals("write")
+                        ? new TransactionRequest.EndWrite(first, new WriteRequestId(1, "x"), List.of(0L))
+                        : new TransactionRequest.End(first, true, kind.equals("same epoch")));
+        execute(new TransactionRequest.Init("other", TIMEOUT_MS, "a"));
+        tick(500);
+        assertFalse(commit.isDone());
+        assertEquals(List.of(), sent);
+        assertTrue(release("cut"));
+        assertNotNull(commit.resultNow());
+        assertTrue(sent.getFirst().marker().isCommit());
+    }
+
+    @Test
+    void expiredHoldFreesItsCommitsAndCannotBeRenewed() {
+        hold("cut", 300).resultNow().close();
+        var commit = submit(new TransactionRequest.End(first, true, false));
+        tick(400);
+        assertNotNull(commit.resultNow());
+        assertTrue(hold("cut", 5_000).isCompletedExceptionally());
+        assertFalse(release("cut"));
+    }
+
+    @Test
+    void holdEndsWithItsTerm() {
+        hold("cut", 5_000).resultNow().close();
+        var commit = submit(new TransactionRequest.End(first, true, false));
+        replica.raft.follow(2, 2);
+        assertEquals(
+                ErrorReason.NOT_COORDINATOR,
+                ((FailureException) commit.exceptionNow()).failure().reason());
+        replica.raft.leadReady(3);
+        assertFalse(release("cut"));
+    }
+
+    @Test
+    void releaseNeedsAQuorum() {
+        hold("cut", 5_000).resultNow().close();
+        replica.raft.confirmsReads(false);
+        assertFalse(release("cut"));
+    }
+
+    @Test
+    void importFencesAllEpochsButNotALaterOwner() {
+        var exported = StoredTransactionalId.newBuilder()
+                .setName("old")
+                .setProducerId(77)
+                .build();
+        var _ = replica.coordinator.importId(exported, clock.inMs(1_000));
+        for (short epoch : new short[] {0, 1, ProducerEpoch.MAX_USABLE}) {
+            var commit = submit(new TransactionRequest.End(new TransactionIdentity("old", 77, epoch), true, false));
+            replica.raft.commitAll();
+            assertEquals(
+                    ErrorReason.PRODUCER_FENCED,
+                    ((FailureException) commit.exceptionNow()).failure().reason());
+        }
+        execute(new TransactionRequest.Init("old", TIMEOUT_MS, "a"));
+        var _ = replica.coordinator.importId(exported, clock.inMs(1_000));
+        tick(50);
+        assertEquals(1, replica.coordinator.state().find("old").producer().producerId());
+    }
+
+    private CompletableFuture<CoordinatorCapture> hold(String cutId, long forMs) {
+        var held = replica.coordinator.holdCommits(cutId, clock.inMs(forMs));
+        replica.raft.run();
+        return held;
+    }
+
+    private boolean release(String cutId) {
+        var released = replica.coordinator.releaseCommits(cutId, clock.inMs(1_000));
+        replica.raft.run();
+        replica.raft.commitAll();
+        return released.state() == Future.State.SUCCESS;
     }
 
     /** Replaces the leader with a follower that has applied its log. */

@@ -132,6 +132,7 @@ public final class DecisionRound {
             case GroupRequest.CommitInTransaction commit -> TransactionalOffsetDecider.commit(state, commit, catalog);
             case GroupRequest.EndTransaction end -> TransactionalOffsetDecider.end(state, end);
             case GroupRequest.SetOffsets set -> OffsetDecider.set(state, set, catalog);
+            case GroupRequest.ImportOffsets imported -> OffsetDecider.importOffsets(imported, catalog);
             case GroupRequest.RemoveOffsets remove -> OffsetDecider.remove(state, remove, catalog);
             case GroupRequest.RemoveGroup remove -> OffsetDecider.removeGroup(state, remove);
             case GroupRequest.CheckTopics check -> checkTopics(check.group());

@@ -220,6 +220,9 @@ public sealed interface GroupRequest {
         }
     }
 
+    /** Sets offsets from a backup, whatever the group's members. Their topics must still be under restore. */
+    record ImportOffsets(String group, SortedMap<PartitionKey, CommittedOffset> offsets) implements GroupRequest {}
+
     record RemoveOffsets(String group, List<PartitionKey> partitions) implements GroupRequest {
         public RemoveOffsets {
             partitions = List.copyOf(partitions);

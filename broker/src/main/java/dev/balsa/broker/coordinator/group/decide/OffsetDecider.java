@@ -230,6 +230,15 @@ final class OffsetDecider {
         return offsets.isEmpty() ? Decision.NO_OP : Decision.of(List.of(new OffsetsCommitted(set.group(), offsets)));
     }
 
+    /** Clients commit only after the restore, so a late duplicate cannot rewind them. */
+    static Decision importOffsets(GroupRequest.ImportOffsets request, TopicCatalog catalog) throws FailureException {
+        if (!request.offsets().keySet().stream().map(PartitionKey::topicId).allMatch(catalog::isRestoring)) {
+            throw GroupErrors.failure(
+                    ErrorReason.NO_LEADER, "the group coordinator does not know of the restore; retry shortly");
+        }
+        return Decision.of(List.of(new OffsetsCommitted(request.group(), request.offsets())));
+    }
+
     static Decision remove(GroupsState state, GroupRequest.RemoveOffsets remove, TopicCatalog catalog)
             throws FailureException {
         if (remove.partitions().stream().anyMatch(partition -> isPending(state, remove.group(), partition))) {

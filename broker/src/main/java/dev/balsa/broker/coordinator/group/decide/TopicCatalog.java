@@ -38,6 +38,11 @@ public interface TopicCatalog {
         return stored == null ? null : stored.limitedBy(cuts(partition));
     }
 
+    /** Whether the topic exists, and is being restored from a backup. */
+    default boolean isRestoring(UUID topicId) {
+        return false;
+    }
+
     /** Whether the ACLs let the subscriber describe the topic. */
     default boolean isVisible(Topic topic, Subscription.Viewer viewer) {
         return false;

@@ -48,7 +48,7 @@ public final class KnownTopics implements MetadataListener {
 
     /**
      * Calls {@code changed} on the metadata event loop whenever a topic is created, deleted or expanded, ACLs or
-     * run-time options change, or the cluster is recovered.
+     * run-time options change, or the cluster is recovered or restored.
      */
     void listen(Runnable changed) {
         listeners.add(changed);
@@ -64,6 +64,10 @@ public final class KnownTopics implements MetadataListener {
         if (delta.created().isEmpty()
                 && delta.image().fenced().equals(current.catalog().image().fenced())
                 && delta.deleted().isEmpty()
+                && delta.image()
+                        .backups()
+                        .runningRestore()
+                        .equals(current.catalog().image().backups().runningRestore())
                 && delta.image()
                         .dynamicConfigs()
                         .equals(current.catalog().image().dynamicConfigs())
@@ -119,6 +123,12 @@ public final class KnownTopics implements MetadataListener {
                             || partition.partition() >= topic.partitions().size()
                     ? List.of()
                     : topic.partitions().get(partition.partition()).cuts();
+        }
+
+        @Override
+        public boolean isRestoring(UUID topicId) {
+            TopicImage topic = image.topic(topicId);
+            return topic != null && image.backups().isRestoring(topic.name());
         }
 
         @Override

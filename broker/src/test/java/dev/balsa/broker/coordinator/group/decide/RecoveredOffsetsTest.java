@@ -8,6 +8,7 @@ import dev.balsa.broker.coordinator.group.state.TransactionKey;
 import dev.balsa.broker.error.FailureException;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 
 /** Committed offsets of a partition that a forced recovery has cut. */
@@ -28,6 +29,17 @@ class RecoveredOffsetsTest {
         assertEquals(50, committed());
         topics.cut(400, 40);
         assertEquals(40, committed());
+    }
+
+    @Test
+    void importAfterItsRestoreChangesNothing() throws FailureException {
+        coordinator.handle(commit(50, -1));
+        var late = new GroupRequest.ImportOffsets(
+                TestCoordinator.GROUP,
+                coordinator.state.group(TestCoordinator.GROUP).offsets());
+        coordinator.handle(commit(60, -1));
+        Assertions.assertThrows(FailureException.class, () -> coordinator.handle(late));
+        assertEquals(60, committed());
     }
 
     @Test

@@ -1,0 +1,152 @@
+package dev.balsa.broker.backup.restore;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.broker.controller.RestoreRequest;
+import dev.balsa.broker.metadata.MetadataFormatException;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecordCodec;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.RestoreSource;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.broker.security.access.Acl;
+import dev.balsa.broker.security.access.AclPermission;
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.log.io.ObjectStoreException;
+import dev.balsa.proto.internal.v1.BackupContents;
+import dev.balsa.proto.internal.v1.MetadataBackup;
+import dev.balsa.proto.internal.v1.PartitionBackup;
+import dev.balsa.proto.internal.v1.PartitionBackupSummary;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.proto.internal.v1.TopicBackup;
+import dev.balsa.proto.internal.v1.TopicConfig;
+import dev.balsa.proto.internal.v1.TopicDefinition;
+import dev.balsa.proto.v1.RestoreBackupRequest;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/**
+ * What a job restores. It follows from the job and the backup alone, so every controller arrives at the same.
+ *
+ * @param topicIds the new ids, by those in the backup
+ * @param settings users, ACLs, quotas and options; empty for a single topic, as are the next two
+ */
+record RestorePlan(
+        List<RestoreRequest.Topic> topics,
+        List<Partition> partitions,
+        Map<String, UUID> topicIds,
+        List<MetadataRecord> settings,
+        List<StoredObject> groups,
+        List<StoredObject> transactions,
+        long nextProducerId) {
+
+    record Partition(PartitionId id, UUID topicId, PartitionBackupSummary summary) {
+        PartitionBackup read(ObjectStore store) throws IOException {
+            return StoredObjects.read(store, summary.getDescription(), PartitionBackup.parser());
+        }
+    }
+
+    /** The plan has no topics if the backup lacks the requested one. Blocks. */
+    static RestorePlan read(ObjectStore store, StoredBackupJob job) throws IOException {
+        BackupContents contents = StoredObjects.read(store, job.getManifest().getContents(), BackupContents.parser());
+        MetadataBackup metadata = StoredObjects.read(store, contents.getMetadata(), MetadataBackup.parser());
+        RestoreBackupRequest request = job.getRestore();
+        boolean isWhole = request.getTopic().isEmpty();
+        Map<String, String> defaults = options(metadata.getTopicDefaultsList());
+        Map<String, TopicDefinition> definitions = new HashMap<>();
+        metadata.getTopicsList().forEach(topic -> definitions.put(topic.getName(), topic));
+        List<RestoreRequest.Topic> topics = new ArrayList<>();
+        List<Partition> partitions = new ArrayList<>();
+        Map<String, UUID> topicIds = new HashMap<>();
+        for (TopicBackup stored : contents.getTopicsList()) {
+            if (isWhole || stored.getName().equals(request.getTopic())) {
+                TopicDefinition definition = definitions.get(stored.getName());
+                if (definition == null) {
+                    throw unreadable(contents, "it lacks topic " + TopicName.quoted(stored.getName()));
+                }
+                RestoreRequest.Topic topic = topic(job, stored, definition, defaults);
+                topics.add(topic);
+                topicIds.put(stored.getTopicId(), topic.id());
+                for (int number = 0; number < stored.getPartitionsCount(); number++) {
+                    partitions.add(new Partition(
+                            new PartitionId(topic.name(), number), topic.id(), stored.getPartitions(number)));
+                }
+            }
+        }
+        return new RestorePlan(
+                topics,
+                partitions,
+                topicIds,
+                isWhole ? settings(contents, metadata) : List.of(),
+                isWhole ? contents.getGroupsList() : List.of(),
+                isWhole ? contents.getTransactionsList() : List.of(),
+                metadata.getNextProducerId());
+    }
+
+    long sizeBytes() {
+        return partitions.stream()
+                .mapToLong(partition -> partition.summary().getSizeBytes())
+                .sum();
+    }
+
+    /** A topic id is never used twice, because the objects of a deleted topic are deleted without further checks. */
+    private static RestoreRequest.Topic topic(
+            StoredBackupJob job, TopicBackup stored, TopicDefinition definition, Map<String, String> defaults) {
+        RestoreBackupRequest request = job.getRestore();
+        Map<String, String> configs = options(definition.getConfigsList());
+
+        boolean keepsFactor = request.getReplicationFactor() == 0;
+        return new RestoreRequest.Topic(
+                request.getNewName().isEmpty() ? stored.getName() : request.getNewName(),
+                UUID.nameUUIDFromBytes((job.getTopicIdSeed() + stored.getTopicId()).getBytes(StandardCharsets.UTF_8)),
+                keepsFactor ? definition.getReplicationFactor() : request.getReplicationFactor(),
+                keepsFactor,
+                configs,
+                defaults,
+                request.getConfigsMap(),
+                stored.getPartitionsList().stream()
+                        .map(PartitionBackupSummary::getDescription)
+                        .map(object -> new RestoreSource(object.getKey(), object.getSizeBytes(), object.getChecksum()))
+                        .toList());
+    }
+
+    private static Map<String, String> options(List<TopicConfig> messages) {
+        Map<String, String> options = new TreeMap<>();
+        messages.forEach(option -> options.put(option.getKey(), option.getValue()));
+        return options;
+    }
+
+    private static List<MetadataRecord> settings(BackupContents contents, MetadataBackup metadata) throws IOException {
+        List<MetadataRecord> settings = new ArrayList<>();
+        for (ByteString setting : metadata.getSettingsList()) {
+            try {
+                settings.add(MetadataRecordCodec.decode(setting.asReadOnlyByteBuffer()));
+            } catch (MetadataFormatException e) {
+                throw unreadable(contents, String.valueOf(e.getMessage()));
+            }
+        }
+        // If the restore ends partway, no ACL that allows something is left without those that limit it.
+        settings.sort(Comparator.comparing(setting -> !denies(setting)));
+        return settings;
+    }
+
+    static boolean denies(MetadataRecord setting) {
+        return setting instanceof MetadataRecord.SecurityChanged change
+                && change.entry() instanceof Acl acl
+                && acl.permission() == AclPermission.DENY;
+    }
+
+    private static IOException unreadable(BackupContents contents, String cause) {
+        return new ObjectStoreException(
+                ObjectStoreException.Kind.CORRUPT,
+                "the object " + contents.getMetadata().getKey() + " cannot be used: " + cause);
+    }
+}

@@ -1,0 +1,188 @@
+package dev.balsa.broker.controller;
+
+import dev.balsa.broker.config.TopicOption;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.TopicDefaults;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.RestoreStep;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.ReplicaId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Turns a step of a restore into metadata records.
+ *
+ * @param unregistered initial controllers that have not registered yet
+ */
+record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrokers live, List<Integer> unregistered) {
+    /** Covers those that the original cluster has allocated since the backup. */
+    private static final long SKIPPED_PRODUCER_IDS = 1L << 32;
+
+    /** Reserves the names of restored topics, so that exactly those are completed or rolled back. */
+    static void checkAllowed(MetadataImage image, ControllerCommand command) throws FailureException {
+        if (command instanceof ControllerCommand.CreateTopic create) {
+            Failure restoring = image.backups().restoreInProgress(create.name());
+            if (restoring != null) {
+                throw restoring.toException();
+            }
+        }
+        String topic = switch (command) {
+            case ControllerCommand.AddPartitions add -> add.name();
+            case ControllerCommand.DeleteTopic delete -> delete.name();
+
+            default -> null;
+        };
+        if (topic != null && isRestored(image, topic)) {
+            throw Failure.of(
+                            ErrorReason.BACKUP_IN_PROGRESS,
+                            "topic " + TopicName.quoted(topic)
+                                    + " is being restored; wait for that, or run `balsa backup cancel-restore`")
+                    .toException();
+        }
+    }
+
+    private static boolean isRestored(MetadataImage image, String topic) {
+        return !TopicName.isInternal(topic) && image.backups().isRestoring(topic);
+    }
+
+    List<MetadataRecord> decide(RestoreRequest request) throws FailureException {
+        return switch (request) {
+            case RestoreRequest.CreateTopics create -> createTopics(create);
+            case RestoreRequest.AddSettings add ->
+                add.settings().stream().flatMap(this::missingPart).toList();
+            case RestoreRequest.ResetProducers(long next) ->
+                Stream.concat(
+                                deleteTransactions(),
+                                Stream.of(new MetadataRecord.ProducerIdsAllocated(
+                                        Math.max(next + SKIPPED_PRODUCER_IDS, image.nextProducerId()),
+                                        /* count= */ 1,
+                                        /* brokerId= */ -1)))
+                        .toList();
+            case RestoreRequest.ClaimObjects(UUID id) ->
+                image.tieredTopics().contains(id)
+                        ? List.of()
+                        : List.of(new MetadataRecord.TieredTopicChanged(id, false));
+            case RestoreRequest.Finish() ->
+                forRestored(MetadataRecord.RestoreFinished::new).toList();
+            case RestoreRequest.RollBack() ->
+                image.backups().runningRestore().stream()
+                        .flatMap(this::rollBack)
+                        .toList();
+        };
+    }
+
+    private Stream<MetadataRecord> rollBack(StoredBackupJob job) {
+        if (job.getFencedDirectories() != image.fenced().size()) {
+            // A forced recovery may have lost the job's completion, after which clients wrote to the topics.
+            return forRestored(MetadataRecord.RestoreFinished::new);
+        }
+        boolean hasImported = job.getRestore().getTopic().isEmpty()
+                && job.getRestoreStepValue() >= RestoreStep.RESTORE_STEP_COORDINATORS_VALUE;
+        return Stream.concat(
+                forRestored(MetadataRecord.TopicDeleted::new), hasImported ? deleteTransactions() : Stream.empty());
+    }
+
+    private Stream<MetadataRecord> forRestored(Function<UUID, MetadataRecord> record) {
+        return image.topics().values().stream()
+                .filter(topic -> isRestored(image, topic.name()))
+                .map(TopicImage::id)
+                .map(record);
+    }
+
+    /** A remembered WriteTransaction request would be taken for a duplicate, although its records are gone. */
+    private Stream<MetadataRecord> deleteTransactions() {
+        TopicImage topic = image.topic(TopicName.TRANSACTIONS);
+        return topic == null ? Stream.empty() : Stream.of(new MetadataRecord.TopicDeleted(topic.id()));
+    }
+
+    private Stream<MetadataRecord> missingPart(MetadataRecord setting) {
+        if (setting instanceof MetadataRecord.ConfigsChanged options) {
+            SortedMap<String, String> merged = new TreeMap<>(options.configs());
+            merged.putAll(image.configs(options.scope()));
+            return Stream.of(new MetadataRecord.ConfigsChanged(options.scope(), merged));
+        }
+        return setting instanceof MetadataRecord.SecurityChanged change
+                        && !image.security()
+                                .entries()
+                                .containsKey(change.entry().key())
+                ? Stream.of(setting)
+                : Stream.empty();
+    }
+
+    private List<MetadataRecord> createTopics(RestoreRequest.CreateTopics request) throws FailureException {
+        List<MetadataRecord> records = new ArrayList<>();
+        var placement = new ReplicaPlacement(
+                image, PlacementCandidates.select(image, live, unregistered, 1).live());
+        int brokers = MovePlanner.hosts(image).size() + unregistered.size();
+        Map<String, String> defaults = TopicDefaults.of(image).defaultsFor(Map.of());
+        int added = 0;
+        for (RestoreRequest.Topic topic : request.topics()) {
+            if (image.topic(topic.name()) != null) {
+                continue;
+            }
+            TopicName.checkForUsers(topic.name());
+            int partitions = topic.sources().size();
+            CommandEvaluator.checkPartitionCount(settings, image, partitions, added + partitions);
+            int factor = topic.mayShrink() ? Math.min(topic.replicationFactor(), brokers) : topic.replicationFactor();
+            CommandEvaluator.checkReplicationFactor(factor);
+            List<ReplicaId> down = PlacementCandidates.select(image, live, unregistered, factor)
+                    .down();
+            records.add(new MetadataRecord.TopicCreated(
+                    topic.name(), topic.id(), factor, configs(topic, factor, defaults)));
+            for (int partition = 0; partition < partitions; partition++) {
+                List<ReplicaId> replicas = new ArrayList<>(placement.next(factor - down.size()));
+                replicas.addAll(down);
+                var placed = new PartitionImage(partition, new RaftGroupId(image.nextGroupId() + added++), replicas);
+                records.add(new MetadataRecord.PartitionCreated(
+                        topic.id(), placed.withRestoreSource(topic.sources().get(partition))));
+            }
+        }
+        CapacityCheck.require(image, records, live);
+        return request.validateOnly() ? List.of() : records;
+    }
+
+    /** Sets the options whose default differs here, which could otherwise delete the restored records. */
+    private SortedMap<String, String> configs(RestoreRequest.Topic topic, int factor, Map<String, String> defaults)
+            throws FailureException {
+        Map<String, String> configs = new TreeMap<>(topic.defaults());
+        configs.entrySet().removeIf(option -> option.getValue().equals(defaults.get(option.getKey())));
+        if (Boolean.parseBoolean(topic.configs().get(TopicOption.REMOTE_STORAGE_ENABLE.key()))) {
+            // The built-in default does not apply to tiered topics.
+            configs.remove(TopicOption.SEGMENT_MS.key(), TopicOption.SEGMENT_MS.defaultText());
+        }
+        configs.putAll(topic.configs());
+        Map<String, String> original = Map.copyOf(configs);
+        configs.putAll(topic.overrides());
+        SortedMap<String, String> checked;
+        try {
+            checked = ConfigControl.ofNewTopic(image, topic.name(), configs);
+            TieringOptions.check(image, original, checked, settings.hasObjectStore());
+            ConfigControl.checkLengths(checked, topic.sources().size());
+        } catch (FailureException e) {
+            throw Failure.of(
+                            e.failure().reason(),
+                            "topic " + topic.name() + ": " + e.failure().message())
+                    .toException();
+        }
+        int majority = factor / 2 + 1;
+        checked.computeIfPresent(
+                TopicOption.MIN_INSYNC_REPLICAS.key(),
+                (_, value) ->
+                        Math.min(Integer.parseInt(value), factor) > majority ? Integer.toString(majority) : value);
+        return checked;
+    }
+}

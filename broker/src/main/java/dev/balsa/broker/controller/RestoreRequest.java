@@ -1,0 +1,50 @@
+package dev.balsa.broker.controller;
+
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.RestoreSource;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/** A change of the metadata by the restore of a backup. Each can be repeated safely. */
+public sealed interface RestoreRequest {
+    /**
+     * A topic of a backup.
+     *
+     * @param mayShrink whether a cluster with fewer brokers lowers the replication factor
+     * @param defaults the values of the other options in the original cluster
+     * @param overrides the options that the operator changes
+     * @param sources by partition number
+     */
+    record Topic(
+            String name,
+            UUID id,
+            int replicationFactor,
+            boolean mayShrink,
+            Map<String, String> configs,
+            Map<String, String> defaults,
+            Map<String, String> overrides,
+            List<RestoreSource> sources) {}
+
+    /** Creates the topics that do not exist yet. */
+    record CreateTopics(List<Topic> topics, boolean validateOnly) implements RestoreRequest {}
+
+    /** Adds the users, ACLs, quotas and options that do not exist yet. */
+    record AddSettings(List<MetadataRecord> settings) implements RestoreRequest {}
+
+    /**
+     * Deletes all transactional ids, whose state refers to deleted topics, and skips the original cluster's producer ids.
+     *
+     * @param nextProducerId that of the backup
+     */
+    record ResetProducers(long nextProducerId) implements RestoreRequest {}
+
+    /** Makes the garbage collector responsible for the tiered objects of a topic that may never be created. */
+    record ClaimObjects(UUID topicId) implements RestoreRequest {}
+
+    /** Keeps the topics of the running restore. Must share its entry with the end of the job. */
+    record Finish() implements RestoreRequest {}
+
+    /** Deletes the topics of the running restore, if there is one. Must share its entry with the end of the job. */
+    record RollBack() implements RestoreRequest {}
+}
