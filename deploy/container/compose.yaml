@@ -32,6 +32,13 @@ x-environment: &environment
   BALSA_CONTROLLER_QUORUM_VOTERS: 1@broker-1:9192,2@broker-2:9192,3@broker-3:9192
   BALSA_PEER_LISTENER: 0.0.0.0:9192
   BALSA_BOOTSTRAP: broker-1:9092,broker-2:9093,broker-3:9094
+  # Backups and tiered topics go to a shared volume, unless your environment names an S3 bucket.
+  BALSA_OBJECT_STORE_URL: ${BALSA_OBJECT_STORE_URL:-file:/var/lib/balsa-objects}
+  BALSA_OBJECT_STORE_S3_ENDPOINT: ${BALSA_OBJECT_STORE_S3_ENDPOINT:-}
+  BALSA_OBJECT_STORE_S3_REGION: ${BALSA_OBJECT_STORE_S3_REGION:-}
+  AWS_ACCESS_KEY_ID: ${BALSA_OBJECT_STORE_URL:+${AWS_ACCESS_KEY_ID:-}}
+  AWS_SECRET_ACCESS_KEY: ${BALSA_OBJECT_STORE_URL:+${AWS_SECRET_ACCESS_KEY:-}}
+  AWS_SESSION_TOKEN: ${BALSA_OBJECT_STORE_URL:+${AWS_SESSION_TOKEN:-}}
 
 services:
   broker-1:
@@ -45,7 +52,7 @@ services:
       BALSA_ADVERTISED_KAFKA_LISTENER: ${BALSA_HOST:-broker-1}:9392
       BALSA_ADVERTISED_PEER_LISTENER: broker-1:9192
     ports: ["127.0.0.1:9092:9092", "127.0.0.1:9292:9292", "127.0.0.1:9392:9392"]
-    volumes: ["broker-1:/var/lib/balsa"]
+    volumes: ["broker-1:/var/lib/balsa", "objects:/var/lib/balsa-objects"]
 
   broker-2:
     <<: *broker
@@ -58,7 +65,7 @@ services:
       BALSA_ADVERTISED_KAFKA_LISTENER: ${BALSA_HOST:-broker-2}:9393
       BALSA_ADVERTISED_PEER_LISTENER: broker-2:9192
     ports: ["127.0.0.1:9093:9093", "127.0.0.1:9293:9292", "127.0.0.1:9393:9393"]
-    volumes: ["broker-2:/var/lib/balsa"]
+    volumes: ["broker-2:/var/lib/balsa", "objects:/var/lib/balsa-objects"]
 
   broker-3:
     <<: *broker
@@ -71,9 +78,10 @@ services:
       BALSA_ADVERTISED_KAFKA_LISTENER: ${BALSA_HOST:-broker-3}:9394
       BALSA_ADVERTISED_PEER_LISTENER: broker-3:9192
     ports: ["127.0.0.1:9094:9094", "127.0.0.1:9294:9292", "127.0.0.1:9394:9394"]
-    volumes: ["broker-3:/var/lib/balsa"]
+    volumes: ["broker-3:/var/lib/balsa", "objects:/var/lib/balsa-objects"]
 
 volumes:
   broker-1:
   broker-2:
   broker-3:
+  objects:

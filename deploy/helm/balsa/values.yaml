@@ -31,6 +31,26 @@ security:
   # Besides certificate: password, jwt (with the jwt.* options in config) or anonymous.
   authenticationMethods: [certificate, password]
 
+# The store for backups and tiered topics. Set either url or existingClaim.
+objectStore:
+  # s3://BUCKET or s3://BUCKET/PREFIX.
+  url: ""
+  region: ""
+  # For a server other than Amazon S3.
+  endpoint: ""
+  # A secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Not needed if the service account has a role.
+  credentialsSecret: ""
+  # A ReadWriteMany volume claim.
+  existingClaim: ""
+
+backup:
+  # Hours between scheduled backups; 0 for none.
+  intervalHours: 0
+  keep: 7
+
+# An existing service account for the brokers, such as one with an IAM role for the bucket.
+serviceAccountName: ""
+
 # Further environment variables, such as BALSA_LOG_FORMAT or BALSA_JAVA_OPTS, in the format of a container's env.
 env: []
 

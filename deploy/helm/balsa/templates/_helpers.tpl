@@ -81,6 +81,20 @@ super.users={{ join ";" .superUsers }}
 {{- $reserved = concat $reserved (splitList " " "ssl.certificate.location ssl.key.location ssl.ca.location peer.ssl.ca.location peer.ssl.allowed.names authentication.methods authorization.enable super.users http.ssl.enable") }}
 {{- end }}
 {{- end }}
+{{- $store := default dict .Values.objectStore }}
+{{- if and $store.url $store.existingClaim }}{{ fail "set only one of objectStore.url and objectStore.existingClaim" }}{{ end }}
+{{- $url := ternary $store.url "file:/var/lib/balsa-objects" (empty $store.existingClaim) }}
+{{- $options := dict "object.store.url" $url "object.store.s3.region" $store.region "object.store.s3.endpoint" $store.endpoint }}
+{{- if (.Values.backup).intervalHours }}
+{{- if not $url }}{{ fail "backups need a store; set objectStore.url or objectStore.existingClaim" }}{{ end }}
+{{- $options = merge $options (dict "backup.interval.ms" (mul .Values.backup.intervalHours 3600000) "backup.keep" .Values.backup.keep) }}
+{{- end }}
+{{- range $key, $value := $options }}
+{{- if $value }}
+{{ $key }}={{ $value }}
+{{- $reserved = append $reserved $key }}
+{{- end }}
+{{- end }}
 {{- range $key, $value := .Values.config }}
 {{- if has $key $reserved }}{{ fail (printf "the chart sets %s itself; remove it from config" $key) }}{{ end }}
 {{- /* Helm reads a number in a values file as a float, and would print 1048576 as 1.048576e+06. */}}

@@ -1,6 +1,7 @@
 {{- $wait := ternary (int .Values.safeToStopSeconds) 0 (ge (len .Values.controllers) 3) -}}
 {{- $secure := .Values.security.enabled -}}
 {{- $scheme := ternary ", scheme: HTTPS" "" $secure -}}
+{{- $store := default dict .Values.objectStore -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -34,6 +35,9 @@ spec:
       {{- include "balsa.pod" . | nindent 6 }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . | quote }}
+      {{- end }}
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ . | quote }}
       {{- end }}
       terminationGracePeriodSeconds: {{ add $wait 60 }}
       affinity:
@@ -89,6 +93,11 @@ spec:
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with $store.credentialsSecret }}
+          envFrom:
+            - secretRef:
+                name: {{ . | quote }}
+          {{- end }}
           ports:
             - {name: client, containerPort: 9092}
             - {name: kafka, containerPort: 9392}
@@ -124,6 +133,9 @@ spec:
             - {name: data, mountPath: /var/lib/balsa}
             - {name: config, mountPath: /etc/balsa, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- if $store.existingClaim }}
+            - {name: objects, mountPath: /var/lib/balsa-objects}
+            {{- end }}
             {{- if $secure }}
             {{- include "balsa.tlsMounts" . | nindent 12 }}
             {{- end }}
@@ -136,6 +148,11 @@ spec:
             name: {{ include "balsa.name" . }}
         - name: tmp
           emptyDir: {}
+        {{- with $store.existingClaim }}
+        - name: objects
+          persistentVolumeClaim:
+            claimName: {{ . | quote }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
