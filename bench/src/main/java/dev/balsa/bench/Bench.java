@@ -20,6 +20,7 @@ import dev.balsa.bench.scenario.Search;
 import dev.balsa.bench.scenario.Survival;
 import dev.balsa.bench.scenario.Syncs;
 import dev.balsa.bench.scenario.TestClusterCost;
+import dev.balsa.bench.scenario.Tiering;
 import dev.balsa.bench.store.Store;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -45,6 +46,7 @@ import picocli.CommandLine.Option;
             Restart.class,
             TestClusterCost.class,
             Move.class,
+            Tiering.class,
             Search.class,
             Compaction.class,
             ConsumerGroups.class,
