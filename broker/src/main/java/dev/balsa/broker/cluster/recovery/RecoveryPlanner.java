@@ -184,7 +184,8 @@ final class RecoveryPlanner {
         List<ReplicaId> supporters = new ArrayList<>(candidate.voters());
         supporters.removeIf(voter -> !isLive(voter));
         for (Survivor other : replicas) {
-            if (!candidate.leads() && Survivor.BY_LOG.compare(other, candidate) > 0) {
+            // A partly restored replica is among the voters, but does not vote before it has the configuration.
+            if (!candidate.leads() && (other.isBlank() || Survivor.BY_LOG.compare(other, candidate) > 0)) {
                 supporters.remove(other.id());
             }
         }

@@ -80,7 +80,7 @@ public enum Metric {
     LOG_REPAIRED_RANGES(Type.COUNTER, "Corrupt ranges repaired from peers."),
     BACKGROUND_WORK_SECONDS(
             Type.COUNTER,
-            "Time that catch-up, compaction, scrubbing and checkpoints ran within their share (`paced`), ran regardless of it (`urgent`), or waited for writes (`yielded`).",
+            "Time that catch-up, compaction, scrubbing, checkpoints and backups ran within their share (`paced`), ran regardless of it (`urgent`), or waited for writes (`yielded`).",
             "task",
             "state"),
     LOG_CLEANER_PASSES(Type.COUNTER, "Compaction passes completed."),
