@@ -152,7 +152,10 @@ class RecoveryPlannerTest {
 
     @Test
     void partlyRestoredVoterIsNoPartOfAMajority() {
-        step(RecoveryStep.Force.class, replica(1, ids(1, 2, 3), 4, new EntryId(4, 1)), replica(2, List.of(), 2, new EntryId(2, 1)));
+        step(
+                RecoveryStep.Force.class,
+                replica(1, ids(1, 2, 3), 4, new EntryId(4, 1)),
+                replica(2, List.of(), 2, new EntryId(2, 1)));
     }
 
     @Test

@@ -1,91 +1,93 @@
 package dev.balsa.broker.partition.backup;
 
-import dev.balsa.broker.partition.tiering.UploadQueue;
-import dev.balsa.broker.partition.produce.Acks;
-import java.util.ArrayList;
-import java.util.Arrays;
-import org.junit.jupiter.api.Assertions;
-import java.util.function.BooleanSupplier;
-import dev.balsa.raft.runtime.CatchUpThrottle;
-import dev.balsa.broker.partition.produce.CheckedBatch;
-import dev.balsa.broker.partition.compaction.CleanerSettings;
-import java.util.concurrent.CompletableFuture;
-import dev.balsa.log.crash.CrashFs;
-import dev.balsa.log.DataDirectory;
-import java.util.concurrent.Executor;
-import dev.balsa.broker.testing.FakeRegistrar;
-import dev.balsa.raft.runtime.GroupMessage;
-import java.util.HashMap;
-import dev.balsa.raft.runtime.HostDependencies;
-import dev.balsa.raft.runtime.HostSettings;
-import java.io.IOException;
-import dev.balsa.broker.metadata.ImageBuilder;
-import dev.balsa.broker.partition.fetch.Isolation;
-import dev.balsa.log.store.JournaledLogStore;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.balsa.broker.cluster.replica.LifecycleDependencies;
-import java.util.List;
-import dev.balsa.broker.partition.compaction.LogCleaner;
-import dev.balsa.log.LogDirectories;
-import dev.balsa.log.LogStoreSettings;
-import dev.balsa.broker.testing.ManualClock;
-import java.util.Map;
-import dev.balsa.testing.MemoryObjectStore;
-import dev.balsa.broker.replication.store.MemoryStateStore;
+import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
+import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.raft.runtime.MultiRaftHost;
-import java.util.NavigableMap;
-import dev.balsa.broker.testing.NoReassignment;
-import org.jspecify.annotations.Nullable;
-import dev.balsa.broker.objectstore.ObjectKeys;
-import dev.balsa.broker.objectstore.ObjectStorage;
-import java.util.Objects;
-import java.util.Optional;
-import dev.balsa.proto.internal.v1.PartitionBackup;
-import dev.balsa.proto.internal.v1.PartitionBackupSummary;
-import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.log.PartitionLog;
+import dev.balsa.broker.metadata.RestoreSource;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.ObjectStorage;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
-import java.nio.file.Path;
-import dev.balsa.raft.runtime.PeerTransport;
+import dev.balsa.broker.partition.compaction.CleanerSettings;
+import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.compaction.PrefixChunk;
-import dev.balsa.broker.partition.produce.ProduceWrite;
-import dev.balsa.broker.testing.Produced;
-import dev.balsa.raft.RaftGroupId;
-import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.fetch.ReadRequest;
 import dev.balsa.broker.partition.fetch.RemoteCache;
-import dev.balsa.broker.testing.ReplicaFixture;
-import dev.balsa.raft.ReplicaId;
-import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
-import dev.balsa.broker.partition.Replicas;
-import dev.balsa.broker.metadata.RestoreSource;
-import dev.balsa.broker.testing.ResultCaptor;
+import dev.balsa.broker.partition.produce.Acks;
+import dev.balsa.broker.partition.produce.CheckedBatch;
+import dev.balsa.broker.partition.produce.ProduceWrite;
+import dev.balsa.broker.partition.produce.WritePipeline;
+import dev.balsa.broker.partition.producerstate.StoredProducers;
+import dev.balsa.broker.partition.tiering.UploadQueue;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.RetentionSettings;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import dev.balsa.log.SegmentSettings;
 import dev.balsa.broker.replication.statemachine.SnapshotFiles;
-import java.util.SplittableRandom;
-import dev.balsa.proto.internal.v1.StoredObject;
-import dev.balsa.broker.objectstore.StoredObjects;
-import dev.balsa.broker.partition.producerstate.StoredProducers;
-import java.util.stream.Stream;
+import dev.balsa.broker.replication.store.MemoryStateStore;
+import dev.balsa.broker.testing.FakeRegistrar;
+import dev.balsa.broker.testing.ManualClock;
+import dev.balsa.broker.testing.NoReassignment;
+import dev.balsa.broker.testing.Produced;
+import dev.balsa.broker.testing.ReplicaFixture;
+import dev.balsa.broker.testing.ResultCaptor;
 import dev.balsa.broker.testing.TestState;
-import java.util.concurrent.TimeUnit;
-import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.log.DataDirectory;
+import dev.balsa.log.LogDirectories;
+import dev.balsa.log.LogStoreSettings;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.SegmentSettings;
+import dev.balsa.log.crash.CrashFs;
+import dev.balsa.log.store.JournaledLogStore;
+import dev.balsa.proto.internal.v1.PartitionBackup;
+import dev.balsa.proto.internal.v1.PartitionBackupSummary;
+import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.raft.core.RaftSettings;
+import dev.balsa.raft.runtime.CatchUpThrottle;
+import dev.balsa.raft.runtime.GroupMessage;
+import dev.balsa.raft.runtime.HostDependencies;
+import dev.balsa.raft.runtime.HostSettings;
+import dev.balsa.raft.runtime.MultiRaftHost;
+import dev.balsa.raft.runtime.PeerTransport;
+import dev.balsa.testing.MemoryObjectStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
-import dev.balsa.broker.partition.produce.WritePipeline;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assertions;
+
 /** Real replicas, logs and cleaners on the test's thread, in simulated time. The test acts as the controller. */
 final class SteppedCluster implements ObjectStorage {
     static final int CHUNK_BYTES = 4 << 10;
@@ -115,18 +117,63 @@ final class SteppedCluster implements ObjectStorage {
         Node(int id, CrashFs disk, MemoryStateStore state) throws IOException {
             this.disk = disk;
             this.state = state;
-            LogStoreSettings settings = new LogStoreSettings(/* journalFileBytes= */ 128 << 10, /* journalFiles= */ 3, new SegmentSettings(SEGMENT_BYTES, 1 << 10), /* queueBytes= */ 8 << 20, /* memoryBytes= */ 8 << 20, /* reserveBytes= */ 64 << 10);
+            LogStoreSettings settings = new LogStoreSettings(
+                    /* journalFileBytes= */ 128 << 10,
+                    /* journalFiles= */ 3,
+                    new SegmentSettings(SEGMENT_BYTES, 1 << 10),
+                    /* queueBytes= */ 8 << 20,
+                    /* memoryBytes= */ 8 << 20,
+                    /* reserveBytes= */ 64 << 10);
             logs = LogDirectories.stepped(disk, List.of(DATA), settings, clock);
             Executor worker = task -> schedule(task, 0);
-            host = MultiRaftHost.stepped(HostSettings.DEFAULT, new HostDependencies(logs, this, clock, _ -> new SplittableRandom(id), worker, Assertions::fail, CatchUpThrottle.NONE));
+            host = MultiRaftHost.stepped(
+                    HostSettings.DEFAULT,
+                    new HostDependencies(
+                            logs,
+                            this,
+                            clock,
+                            _ -> new SplittableRandom(id),
+                            worker,
+                            Assertions::fail,
+                            CatchUpThrottle.NONE));
             producers = new StoredProducers(state, new SnapshotFiles(disk, DATA), Runnable::run, Assertions::fail);
-            replicas = new Replicas(host, new PartitionDependencies(clock, producers, (_, _, _, _) -> {},
-                    new ReadPools(worker, worker, new RemoteCache(SteppedCluster.this, 1 << 30, clock, this::schedule)),
-                    _ -> new NoReassignment(), _ -> ReplicaFixture.DEFAULT_POLICY,
-                    new RetentionDependencies(new RetentionSettings(500, 1_000), clock, group -> () -> Optional.ofNullable(image.partition(group)).map(one -> policies.get(one.topic())), () -> CompletableFuture.completedFuture(true)),
-                    cleaner(), new UploadQueue(SteppedCluster.this, 1 << 30)), ReplicaFixture.budgets());
-            lifecycle = new ReplicaLifecycle(new LifecycleDependencies(replicaId(id), logs, replicas, Map.of(), TestState.image(new MemoryStateStore(), replicaId(id)), producers, PartitionSettings.DEFAULT, RaftSettings.DEFAULT, SteppedCluster.this, clock, worker, () -> true, Assertions::fail));
-            captures = new PartitionCaptures(replicas, SteppedCluster.this, logs.scheduler(), this::schedule, CHUNK_BYTES);
+            replicas = new Replicas(
+                    host,
+                    new PartitionDependencies(
+                            clock,
+                            producers,
+                            (_, _, _, _) -> {},
+                            new ReadPools(
+                                    worker,
+                                    worker,
+                                    new RemoteCache(SteppedCluster.this, 1 << 30, clock, this::schedule)),
+                            _ -> new NoReassignment(),
+                            _ -> ReplicaFixture.DEFAULT_POLICY,
+                            new RetentionDependencies(
+                                    new RetentionSettings(500, 1_000),
+                                    clock,
+                                    group -> () -> Optional.ofNullable(image.partition(group))
+                                            .map(one -> policies.get(one.topic())),
+                                    () -> CompletableFuture.completedFuture(true)),
+                            cleaner(),
+                            new UploadQueue(SteppedCluster.this, 1 << 30)),
+                    ReplicaFixture.budgets());
+            lifecycle = new ReplicaLifecycle(new LifecycleDependencies(
+                    replicaId(id),
+                    logs,
+                    replicas,
+                    Map.of(),
+                    TestState.image(new MemoryStateStore(), replicaId(id)),
+                    producers,
+                    PartitionSettings.DEFAULT,
+                    RaftSettings.DEFAULT,
+                    SteppedCluster.this,
+                    clock,
+                    worker,
+                    () -> true,
+                    Assertions::fail));
+            captures =
+                    new PartitionCaptures(replicas, SteppedCluster.this, logs.scheduler(), this::schedule, CHUNK_BYTES);
             lifecycle.startExisting(MetadataImage.EMPTY);
             lifecycle.onMetadataChange(MetadataDelta.ofLoaded(image));
         }
@@ -139,7 +186,14 @@ final class SteppedCluster implements ObjectStorage {
                     return null;
                 }
             };
-            LogCleaner cleaner = new LogCleaner(new CleanerSettings(1 << 16, 1 << 20, 0), thread, logs.scheduler(), clock, clock, () -> 0, Assertions::fail);
+            LogCleaner cleaner = new LogCleaner(
+                    new CleanerSettings(1 << 16, 1 << 20, 0),
+                    thread,
+                    logs.scheduler(),
+                    clock,
+                    clock,
+                    () -> 0,
+                    Assertions::fail);
             cleaner.copyFrom((broker, group, from, to) -> submit(Pool.READ, _ -> {
                 PartitionLog log = Objects.requireNonNull(node(broker).logs.log(group));
                 return PrefixChunk.read(log.compacted(), log.deletedOffset(), from, to, CHUNK_BYTES);
@@ -148,7 +202,8 @@ final class SteppedCluster implements ObjectStorage {
         }
 
         private void schedule(Runnable task, long delayNanos) {
-            tasks.computeIfAbsent(clock.nanos() + delayNanos, _ -> new ArrayList<>()).add(task);
+            tasks.computeIfAbsent(clock.nanos() + delayNanos, _ -> new ArrayList<>())
+                    .add(task);
         }
 
         private void step() {
@@ -164,7 +219,8 @@ final class SteppedCluster implements ObjectStorage {
         }
 
         PartitionLog log(String topic) {
-            return Objects.requireNonNull(logs.log(topic(topic).partitions().getFirst().group()));
+            return Objects.requireNonNull(
+                    logs.log(topic(topic).partitions().getFirst().group()));
         }
 
         @Nullable
@@ -193,7 +249,8 @@ final class SteppedCluster implements ObjectStorage {
 
     Node start(int id) throws IOException {
         CrashFs disk = new CrashFs(id);
-        DataDirectory.format(disk, DATA, new DataDirectory.Identity("c", id, replicaId(id).incarnation(), List.of()));
+        DataDirectory.format(
+                disk, DATA, new DataDirectory.Identity("c", id, replicaId(id).incarnation(), List.of()));
         return start(id, disk, new MemoryStateStore());
     }
 
@@ -234,15 +291,21 @@ final class SteppedCluster implements ObjectStorage {
     /** Creates a topic with one partition, which is empty without a backup. */
     void create(String topic, @Nullable PartitionBackupSummary backup, int... brokers) throws IOException {
         UUID id = new UUID(1, image.nextGroupId());
-        PartitionImage partition = new PartitionImage(0, new RaftGroupId(image.nextGroupId()), Arrays.stream(brokers).mapToObj(SteppedCluster::replicaId).toList());
+        PartitionImage partition = new PartitionImage(
+                0,
+                new RaftGroupId(image.nextGroupId()),
+                Arrays.stream(brokers).mapToObj(SteppedCluster::replicaId).toList());
         if (backup != null) {
             for (PartitionBackups.Copy copy : PartitionBackups.tieredObjects(describe(backup), keys(), id, 0)) {
                 store.copy(copy.from().getKey(), copy.toKey());
             }
             StoredObject source = backup.getDescription();
-            partition = partition.withRestoreSource(new RestoreSource(source.getKey(), source.getSizeBytes(), source.getChecksum()));
+            partition = partition.withRestoreSource(
+                    new RestoreSource(source.getKey(), source.getSizeBytes(), source.getChecksum()));
         }
-        commit(new MetadataRecord.TopicCreated(topic, id, brokers.length, new TreeMap<>()), new MetadataRecord.PartitionCreated(id, partition));
+        commit(
+                new MetadataRecord.TopicCreated(topic, id, brokers.length, new TreeMap<>()),
+                new MetadataRecord.PartitionCreated(id, partition));
     }
 
     PartitionBackup describe(PartitionBackupSummary backup) throws IOException {
@@ -250,7 +313,10 @@ final class SteppedCluster implements ObjectStorage {
     }
 
     Optional<PartitionReplica> findLeader(String topic) {
-        return nodes.values().stream().flatMap(node -> Stream.ofNullable(node.replica(topic))).filter(replica -> replica.view().leads()).findFirst();
+        return nodes.values().stream()
+                .flatMap(node -> Stream.ofNullable(node.replica(topic)))
+                .filter(replica -> replica.view().leads())
+                .findFirst();
     }
 
     /** Waits for a leader that serves reads. */
@@ -267,7 +333,15 @@ final class SteppedCluster implements ObjectStorage {
     long produce(String topic, CheckedBatch batch) {
         PartitionReplica leader = leader(topic);
         Produced produced = new Produced();
-        leader.produce(new ProduceWrite(batch, Acks.QUORUM, 0, clock.inMs(5_000), new WritePipeline(), false, batch.isTransactional() ? new FakeRegistrar().forWrite(leader) : null, produced));
+        leader.produce(new ProduceWrite(
+                batch,
+                Acks.QUORUM,
+                0,
+                clock.inMs(5_000),
+                new WritePipeline(),
+                false,
+                batch.isTransactional() ? new FakeRegistrar().forWrite(leader) : null,
+                produced));
         runUntil(produced::isDone);
         return produced.appended().baseOffset();
     }
