@@ -410,10 +410,10 @@ public final class PartitionReplica implements TransactionParticipant {
 
     /**
      * Describes a missing or corrupt object that a read in this term has met. Empty once its offset has been read or
-     * deleted.
+     * deleted. Also describes a replica that no longer knows its objects.
      */
     public String corruptObject() {
-        return reads.corruptObject(view.logStartOffset());
+        return tiering.lostState().orElseGet(() -> reads.corruptObject(view.logStartOffset()));
     }
 
     /** As {@link PartitionLog#releaseBefore}. */

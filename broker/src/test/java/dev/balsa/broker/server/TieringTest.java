@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import java.util.stream.Stream;
 import static dev.balsa.broker.server.TieredTopic.eventually;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -29,7 +30,8 @@ class TieringTest {
     private Path directory;
 
     private final MemoryObjectStore store = new MemoryObjectStore();
-    private LocalBrokers brokers;
+    private final List<ScriptedDisk> disks = List.of(new ScriptedDisk(), new ScriptedDisk(), new ScriptedDisk());
+private LocalBrokers brokers;
 
     private TieredTopic start(int count, Map<String, String> options) throws Exception {
         brokers = new LocalBrokers(directory, count, count)
@@ -37,7 +39,7 @@ class TieringTest {
                 .option("log.retention.check.interval.ms", "100")
                 .option("object.store.timeout.ms", "2000");
         for (int id = 1; id <= count; id++) {
-            brokers.start(id);
+            brokers.start(id, disks.get(id - 1));
         }
         BrokerCalls.awaitReady(brokers);
         return new TieredTopic(brokers, store, "events").create(options);
@@ -219,7 +221,7 @@ class TieringTest {
         topic.awaitRecords(0, 3);
 
         restartWithout("second", "state", "snapshots");
-        topic.awaitError("has lost its state");
+        eventually(() -> assertTrue(BrokerCalls.cluster(brokers, 1).getProblemsList().toString().contains("has lost its state")));
         topic.fillTo(5);
         topic.awaitLocalStart(4);
         assertEquals(0, topic.logStart());
@@ -230,7 +232,68 @@ class TieringTest {
         topic.awaitRecords(2, 5);
     }
 
-    private void restartWithout(String label, String... names) throws Exception {
+    @Test
+@Tag("full")
+void theSnapshotFileOfAPeerRevivesAReplicaWithoutItsState() throws Exception {
+TieredTopic topic = start(3, NOTHING_LOCAL);
+topic.fillTo(3);
+topic.awaitLocalStart(2);
+restartWithout("first", "state", "snapshots");
+eventually(() -> assertTrue(topic.replica(1).corruptObject().contains("has lost its state")));
+
+brokers.stop(1);
+Files.move(brokers.directory(1).resolve("state"), directory.resolve("rebuilt-state"));
+try (Stream<Path> files = Files.list(brokers.directory(2).resolve("snapshots"))) {
+for (Path file : files.toList()) {
+Files.write(brokers.directory(1).resolve("snapshots").resolve(file.getFileName()), Files.readAllBytes(file));
+}
+}
+brokers.start(1);
+topic.moveLeaderTo(1);
+topic.awaitRecords(0, 3);
+}
+
+@Test
+@Tag("full")
+void fullDisksAreFreedAfterAnOutage() throws Exception {
+TieredTopic topic = start(3, Map.of("local.retention.bytes", "1000000"));
+store.setDown(true);
+topic.fillTo(5);
+leaveFullFollowerBehind(topic);
+disks.forEach(disk -> disk.reportFree(30 << 20));
+eventually(() -> assertTrue(BrokerCalls.produce(brokers, 1, topic.name(), 0, "x").hasError()));
+
+store.setDown(false);
+eventually(() -> assertEquals(List.of(2, 2), List.of(topic.files(1).size(), topic.files(2).size())));
+
+// Broker 3 knows no remote segment. It gets a snapshot once the local start passes its log.
+topic.alter(Map.of("local.retention.ms", "1"));
+eventually(() -> assertEquals(1, topic.files(3).size()));
+topic.awaitRecords(0, 5);
+}
+
+@Test
+@Tag("full")
+void aFullFollowerDeletesSegmentsWithoutTheirRelease() throws Exception {
+TieredTopic topic = start(3, Map.of());
+topic.fillTo(5);
+eventually(() -> assertEquals(4, topic.replica(3).tiering().remoteSegments()));
+leaveFullFollowerBehind(topic);
+topic.alter(NOTHING_LOCAL);
+topic.awaitLocalStart(4);
+assertEquals(0, topic.replica(3).tiering().localStartOffset());
+}
+
+private void leaveFullFollowerBehind(TieredTopic topic) {
+topic.moveLeaderTo(1);
+disks.get(2).reportFree(20 << 20);
+eventually(() -> {
+BrokerCalls.produceWithRetry(brokers, 1, topic.name(), 0, "missed");
+assertTrue(BrokerCalls.cluster(brokers, 1).getProblemsList().toString().contains("once its disk has space"));
+});
+}
+
+private void restartWithout(String label, String... names) throws Exception {
         brokers.stop(1);
         for (String name : names) {
             Files.move(brokers.directory(1).resolve(name), directory.resolve(label + "-" + name));
