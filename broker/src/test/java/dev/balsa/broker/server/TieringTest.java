@@ -1,6 +1,5 @@
 package dev.balsa.broker.server;
 
-import java.util.stream.Stream;
 import static dev.balsa.broker.server.TieredTopic.eventually;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -14,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,7 +31,7 @@ class TieringTest {
 
     private final MemoryObjectStore store = new MemoryObjectStore();
     private final List<ScriptedDisk> disks = List.of(new ScriptedDisk(), new ScriptedDisk(), new ScriptedDisk());
-private LocalBrokers brokers;
+    private LocalBrokers brokers;
 
     private TieredTopic start(int count, Map<String, String> options) throws Exception {
         brokers = new LocalBrokers(directory, count, count)
@@ -221,7 +221,8 @@ private LocalBrokers brokers;
         topic.awaitRecords(0, 3);
 
         restartWithout("second", "state", "snapshots");
-        eventually(() -> assertTrue(BrokerCalls.cluster(brokers, 1).getProblemsList().toString().contains("has lost its state")));
+        eventually(() -> assertTrue(
+                BrokerCalls.cluster(brokers, 1).getProblemsList().toString().contains("has lost its state")));
         topic.fillTo(5);
         topic.awaitLocalStart(4);
         assertEquals(0, topic.logStart());
@@ -233,67 +234,72 @@ private LocalBrokers brokers;
     }
 
     @Test
-@Tag("full")
-void theSnapshotFileOfAPeerRevivesAReplicaWithoutItsState() throws Exception {
-TieredTopic topic = start(3, NOTHING_LOCAL);
-topic.fillTo(3);
-topic.awaitLocalStart(2);
-restartWithout("first", "state", "snapshots");
-eventually(() -> assertTrue(topic.replica(1).corruptObject().contains("has lost its state")));
+    @Tag("full")
+    void theSnapshotFileOfAPeerRevivesAReplicaWithoutItsState() throws Exception {
+        TieredTopic topic = start(3, NOTHING_LOCAL);
+        topic.fillTo(3);
+        topic.awaitLocalStart(2);
+        restartWithout("first", "state", "snapshots");
+        eventually(() -> assertTrue(topic.replica(1).corruptObject().contains("has lost its state")));
 
-brokers.stop(1);
-Files.move(brokers.directory(1).resolve("state"), directory.resolve("rebuilt-state"));
-try (Stream<Path> files = Files.list(brokers.directory(2).resolve("snapshots"))) {
-for (Path file : files.toList()) {
-Files.write(brokers.directory(1).resolve("snapshots").resolve(file.getFileName()), Files.readAllBytes(file));
-}
-}
-brokers.start(1);
-topic.moveLeaderTo(1);
-topic.awaitRecords(0, 3);
-}
+        brokers.stop(1);
+        Files.move(brokers.directory(1).resolve("state"), directory.resolve("rebuilt-state"));
+        try (Stream<Path> files = Files.list(brokers.directory(2).resolve("snapshots"))) {
+            for (Path file : files.toList()) {
+                Files.write(
+                        brokers.directory(1).resolve("snapshots").resolve(file.getFileName()),
+                        Files.readAllBytes(file));
+            }
+        }
+        brokers.start(1);
+        topic.moveLeaderTo(1);
+        topic.awaitRecords(0, 3);
+    }
 
-@Test
-@Tag("full")
-void fullDisksAreFreedAfterAnOutage() throws Exception {
-TieredTopic topic = start(3, Map.of("local.retention.bytes", "1000000"));
-store.setDown(true);
-topic.fillTo(5);
-leaveFullFollowerBehind(topic);
-disks.forEach(disk -> disk.reportFree(30 << 20));
-eventually(() -> assertTrue(BrokerCalls.produce(brokers, 1, topic.name(), 0, "x").hasError()));
+    @Test
+    @Tag("full")
+    void fullDisksAreFreedAfterAnOutage() throws Exception {
+        TieredTopic topic = start(3, Map.of("local.retention.bytes", "1000000"));
+        store.setDown(true);
+        topic.fillTo(5);
+        leaveFullFollowerBehind(topic);
+        disks.forEach(disk -> disk.reportFree(30 << 20));
+        eventually(() ->
+                assertTrue(BrokerCalls.produce(brokers, 1, topic.name(), 0, "x").hasError()));
 
-store.setDown(false);
-eventually(() -> assertEquals(List.of(2, 2), List.of(topic.files(1).size(), topic.files(2).size())));
+        store.setDown(false);
+        eventually(() -> assertEquals(
+                List.of(2, 2), List.of(topic.files(1).size(), topic.files(2).size())));
 
-// Broker 3 knows no remote segment. It gets a snapshot once the local start passes its log.
-topic.alter(Map.of("local.retention.ms", "1"));
-eventually(() -> assertEquals(1, topic.files(3).size()));
-topic.awaitRecords(0, 5);
-}
+        // Broker 3 knows no remote segment. It gets a snapshot once the local start passes its log.
+        topic.alter(Map.of("local.retention.ms", "1"));
+        eventually(() -> assertEquals(1, topic.files(3).size()));
+        topic.awaitRecords(0, 5);
+    }
 
-@Test
-@Tag("full")
-void aFullFollowerDeletesSegmentsWithoutTheirRelease() throws Exception {
-TieredTopic topic = start(3, Map.of());
-topic.fillTo(5);
-eventually(() -> assertEquals(4, topic.replica(3).tiering().remoteSegments()));
-leaveFullFollowerBehind(topic);
-topic.alter(NOTHING_LOCAL);
-topic.awaitLocalStart(4);
-assertEquals(0, topic.replica(3).tiering().localStartOffset());
-}
+    @Test
+    @Tag("full")
+    void aFullFollowerDeletesSegmentsWithoutTheirRelease() throws Exception {
+        TieredTopic topic = start(3, Map.of());
+        topic.fillTo(5);
+        eventually(() -> assertEquals(4, topic.replica(3).tiering().remoteSegments()));
+        leaveFullFollowerBehind(topic);
+        topic.alter(NOTHING_LOCAL);
+        topic.awaitLocalStart(4);
+        assertEquals(0, topic.replica(3).tiering().localStartOffset());
+    }
 
-private void leaveFullFollowerBehind(TieredTopic topic) {
-topic.moveLeaderTo(1);
-disks.get(2).reportFree(20 << 20);
-eventually(() -> {
-BrokerCalls.produceWithRetry(brokers, 1, topic.name(), 0, "missed");
-assertTrue(BrokerCalls.cluster(brokers, 1).getProblemsList().toString().contains("once its disk has space"));
-});
-}
+    private void leaveFullFollowerBehind(TieredTopic topic) {
+        topic.moveLeaderTo(1);
+        disks.get(2).reportFree(20 << 20);
+        eventually(() -> {
+            BrokerCalls.produceWithRetry(brokers, 1, topic.name(), 0, "missed");
+            assertTrue(
+                    BrokerCalls.cluster(brokers, 1).getProblemsList().toString().contains("once its disk has space"));
+        });
+    }
 
-private void restartWithout(String label, String... names) throws Exception {
+    private void restartWithout(String label, String... names) throws Exception {
         brokers.stop(1);
         for (String name : names) {
             Files.move(brokers.directory(1).resolve(name), directory.resolve(label + "-" + name));

@@ -15,6 +15,7 @@ import java.util.List;
 /** The part of {@link FakeLog} that retention uses: returns scripted segments and records the calls it receives. */
 public abstract class FakeLogMaintenance implements PartitionLog {
     public long sizeBytes;
+    public long releasedOffset;
 
     public static final long SEGMENT_BYTES = 2 << 20;
 
@@ -66,7 +67,9 @@ public abstract class FakeLogMaintenance implements PartitionLog {
     }
 
     @Override
-    public void releaseBefore(long offset) {}
+    public void releaseBefore(long offset) {
+        releasedOffset = offset;
+    }
 
     @Override
     public void retainFrom(long index) {

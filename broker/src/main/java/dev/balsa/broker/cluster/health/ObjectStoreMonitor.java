@@ -4,6 +4,7 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
@@ -20,7 +21,7 @@ public record ObjectStoreMonitor(
         MetadataImage image = metadata.image();
         long intervalMs = BackupSchedule.of(image, config).intervalMs();
         boolean isNeeded = intervalMs > 0
-                || !image.tieredTopics().isEmpty()
+                || hasTieredTopics(image)
                 || image.backups().running().isPresent();
         if (!isNeeded) {
             return BrokerReport.Store.NORMAL;
@@ -50,9 +51,14 @@ public record ObjectStoreMonitor(
                 .map(backup -> Duration.ofMillis(Math.max(0, clock.now().estimateMs() - backup.getCutTimeMs())));
     }
 
+    private static boolean hasTieredTopics(MetadataImage image) {
+        return !image.tieredTopics().isEmpty()
+                || image.topics().values().stream().anyMatch(TopicImage::isTiered);
+    }
+
     /** Returns the status of the partitions that this broker leads; nothing if no topic is tiered. */
     public List<TieringStatus> leaders() {
-        return metadata.image().tieredTopics().isEmpty()
+        return !hasTieredTopics(metadata.image())
                 ? List.of()
                 : replicas.all().stream()
                         .filter(replica -> replica.view().leads())

@@ -1,6 +1,5 @@
 package dev.balsa.broker.partition.tiering;
 
-import java.util.Optional;
 import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
 import dev.balsa.broker.partition.producerstate.RemoteSegments;
@@ -9,6 +8,7 @@ import dev.balsa.broker.replication.retention.RemoteLog;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.SegmentExtent;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -47,20 +47,26 @@ public final class ReplicaTiering implements RemoteLog {
         TieringLeader leading = leader;
         TieringLeader.Progress progress = leading == null ? TieringLeader.Progress.NONE : leading.progress();
         long lagNanos = progress.lagBytes() == 0 ? 0 : replica.clock().nanos() - progress.sinceNanos();
-        
+
         return new TieringStatus(
                 remote.segments().size(),
                 remoteBytes,
                 remote.localStartOffset(),
                 progress.lagBytes(),
-                TimeUnit.NANOSECONDS.toMillis(lagNanos), progress.error());
-}
+                TimeUnit.NANOSECONDS.toMillis(lagNanos),
+                progress.error());
+    }
 
-/** Describes the remote records that this replica cannot read, because it has lost its state. Thread-safe. */
-public Optional<String> lostState() {
-return isLost ? Optional.of("the replica of " + replica.log() + " has lost its state and its snapshot file, and with them the tiered records before offset " + published.lostOffset()
- + "; stop the broker, copy that file from another replica and delete state/, or else delete those records") : Optional.empty();
-}
+    /** Describes the remote records that this replica cannot read, because it has lost its state. Thread-safe. */
+    public Optional<String> lostState() {
+        return isLost
+                ? Optional.of(
+                        "the replica of " + replica.log()
+                                + " has lost its state and its snapshot file, and with them the tiered records before offset "
+                                + published.lostOffset()
+                                + "; stop the broker, copy that file from another replica and delete state/, or else delete those records")
+                : Optional.empty();
+    }
 
     /** @param isOwnTerm whether this replica leads the term of the last applied entry */
     public void onApplied(boolean isOwnTerm) {
