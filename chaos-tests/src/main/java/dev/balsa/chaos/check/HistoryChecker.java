@@ -104,6 +104,7 @@ public final class HistoryChecker {
                 new HangingTransaction(historyIndex),
                 new WrongKey(),
                 new EarlyTombstoneRemoval(),
+                new WrongBackup(),
                 new NonlinearRegister(historyIndex),
                 new TwoLeaders(),
                 new FalseHealth(),

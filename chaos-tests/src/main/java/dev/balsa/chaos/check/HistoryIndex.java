@@ -101,6 +101,7 @@ final class HistoryIndex {
                     HistoryEvent.BrokerExited _,
                     HistoryEvent.HealthChecked _,
                     HistoryEvent.KeysChecked _,
+                    HistoryEvent.BackupChecked _,
                     HistoryEvent.TombstonesChecked _,
                     HistoryEvent.Note _ -> {}
         }

@@ -75,6 +75,9 @@ final class ClusterSimulator {
         if (summary.transactions().total() > 0) {
             terminal.line(summary.transactions().toString());
         }
+        if (!summary.coverage().isEmpty()) {
+            terminal.line(summary.coverage().toString());
+        }
         if (options.operatorFaults() > 0 || options.swarm()) {
             terminal.line(summary.reportedLosses()
                     + " acknowledged records were lost in rollbacks without a witness and reported by cluster health");

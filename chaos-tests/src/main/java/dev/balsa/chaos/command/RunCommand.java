@@ -16,6 +16,7 @@ import dev.balsa.chaos.plan.PlanMinimizer;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.plan.PlanValidator;
+import dev.balsa.chaos.plan.StorePlan;
 import dev.balsa.chaos.run.AnomalyMonitor;
 import dev.balsa.chaos.run.ChaosRun;
 import dev.balsa.chaos.run.PlanShrinker;
@@ -268,10 +269,11 @@ final class RunCommand implements Callable<Integer> {
             requireInRange("--brokers", brokers, 3, 9);
         }
         long chosenSeed = seed != null ? seed : ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
-        return validator.retainValid(chosen.plan(
+        Plan plan = validator.retainValid(chosen.plan(
                 chosenSeed,
                 PlanOptions.of(seconds * 1_000L, chosen.kinds(Nemesis.kinds()), partitions, groups)
                         .withTransactionalIds(transactionalIds)));
+        return kinds.stream().anyMatch(LoadKind::usesObjectStore) ? StorePlan.addOutages(plan) : plan;
     }
 
     private static Plan read(Path file, PlanValidator validator) throws IOException {

@@ -112,9 +112,9 @@ final class SimulateCommand implements Callable<Integer> {
 
     @Option(
             names = "--load",
-            paramLabel = "raw|transactions|compaction|idle",
+            paramLabel = "raw|transactions|compaction|idle|tiering|backups",
             description =
-                    "With --cluster: run one workload at a high rate: produce, fetch and groups; transactions; compacted topics; or idle partitions.")
+                    "With --cluster: run one workload at a high rate: produce, fetch and groups; transactions; compacted topics; or idle partitions. With tiering or backups, every seed of the random mix has that feature.")
     private @Nullable String load;
 
     @Option(
@@ -144,8 +144,12 @@ final class SimulateCommand implements Callable<Integer> {
                         || load.equals(LoadKind.RAW.text())
                         || load.equals(LoadKind.TRANSACTIONS.text())
                         || load.equals(LoadKind.COMPACTION.text())
-                        || load.equals(LoadKind.IDLE.text()),
-                "--load must be raw, transactions, compaction or idle, or omitted for a random mix");
+                        || load.equals(LoadKind.IDLE.text())
+                        || usesObjectStore(),
+                "--load must be raw, transactions, compaction, idle, tiering or backups, or omitted for a random mix");
+        require(
+                !operatorFaults || !usesObjectStore(),
+                "--load " + load + " draws its own faults; omit --operator-faults");
         require(
                 !membership || (wholeClusters && !operatorFaults && load == null),
                 "--membership needs --cluster, without --operator-faults or --load");
@@ -200,11 +204,17 @@ final class SimulateCommand implements Callable<Integer> {
                 : simulator.replay(replayed, faults == null ? null : ids(faults), history);
     }
 
+    private boolean usesObjectStore() {
+        return load != null
+                && LoadKind.ofText(load).filter(LoadKind::usesObjectStore).isPresent();
+    }
+
     private SimulatedOptions clusterOptions() {
         if (load == null && !operatorFaults && !membership) {
             return SimulatedOptions.SWARM;
         }
-        return (operatorFaults ? SimulatedOptions.OPERATOR_FAULTS : SimulatedOptions.DEFAULT)
+        SimulatedOptions fixed = operatorFaults ? SimulatedOptions.OPERATOR_FAULTS : SimulatedOptions.DEFAULT;
+        return (usesObjectStore() ? SimulatedOptions.SWARM : fixed)
                 .withMembership(membership)
                 .withLoad(load == null ? LoadKind.RAW : LoadKind.ofText(load).orElseThrow());
     }

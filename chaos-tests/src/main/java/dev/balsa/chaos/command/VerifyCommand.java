@@ -83,9 +83,13 @@ final class VerifyCommand implements Callable<Integer> {
         requireInRange("--seconds", seconds, 10, 86_400);
         requireInRange("--rate", rate, 1, 1_000);
         Set<LoadKind> kinds = load.kinds();
-        if (kinds.contains(LoadKind.KAFKA)) {
-            throw new CommandFailure(
-                    ExitCode.USAGE, "the kafka workload needs a temporary cluster", "balsa chaos run --load kafka");
+        for (LoadKind kind : kinds) {
+            if (kind == LoadKind.KAFKA || kind.usesObjectStore()) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "the " + kind.text() + " workload needs a temporary cluster",
+                        "balsa chaos run --load " + kind.text());
+            }
         }
         long chosenSeed = seed != null ? seed : ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
         Map<String, String> client = connection.connect(terminal);

@@ -184,6 +184,14 @@ public sealed interface HistoryEvent {
             @SerializedName("k") String partition,
             @IfAbsent("[]") List<String> missing) implements HistoryEvent {}
 
+    /**
+     * A backup was verified, or a part of it was restored and compared with the original.
+     *
+     * @param wrong one description for each difference
+     */
+    record BackupChecked(
+            String backup, String subject, @IfAbsent("[]") List<String> wrong) implements HistoryEvent {}
+
     /** Free text that the checkers ignore. */
     record Note(String text, @IfAbsent("null") @Nullable Integer broker) implements HistoryEvent {}
 }

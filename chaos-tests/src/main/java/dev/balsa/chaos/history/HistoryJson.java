@@ -45,6 +45,7 @@ final class HistoryJson {
             Map.entry("join", HistoryEvent.Joined.class),
             Map.entry("health", HistoryEvent.HealthChecked.class),
             Map.entry("keys", HistoryEvent.KeysChecked.class),
+            Map.entry("backup", HistoryEvent.BackupChecked.class),
             Map.entry("tombstones", HistoryEvent.TombstonesChecked.class),
             Map.entry("note", HistoryEvent.Note.class));
 

@@ -11,6 +11,7 @@ import dev.balsa.chaos.net.Loopback;
 import dev.balsa.chaos.net.NetworkLab;
 import dev.balsa.chaos.plan.Misconfiguration;
 import dev.balsa.chaos.workload.SessionReader;
+import dev.balsa.chaos.workload.TieredTopics;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
@@ -51,6 +52,8 @@ public final class LabCluster implements AutoCloseable {
 
     private final ExitHook cleanUp;
     private boolean servesKafka;
+    private boolean hasStore;
+    private int storeOutages;
     private LabSecurity security = LabSecurity.NONE;
 
     private LabCluster(LabSettings settings, BrokerNetwork network) {
@@ -144,6 +147,36 @@ public final class LabCluster implements AutoCloseable {
         }
     }
 
+    /** Gives the brokers a directory as their object store, from their next start. */
+    public void enableObjectStore() throws IOException {
+        hasStore = true;
+        Files.createDirectories(settings.home().resolve("objects"));
+        linkStore();
+        for (int id : hosts.keySet()) {
+            configure(id, Misconfiguration.NONE);
+        }
+    }
+
+    /** Makes the object store disappear, as if it were unmounted, until every outage has ended. */
+    public synchronized void beginStoreOutage() throws IOException {
+        storeOutages++;
+        Files.deleteIfExists(storeLink());
+    }
+
+    public synchronized void endStoreOutage() throws IOException {
+        if (--storeOutages == 0) {
+            linkStore();
+        }
+    }
+
+    private void linkStore() throws IOException {
+        Files.createSymbolicLink(storeLink(), Path.of("objects"));
+    }
+
+    private Path storeLink() {
+        return settings.home().resolve("store");
+    }
+
     /** Returns the addresses of the listeners of {@link #enableKafkaListeners}. */
     public String kafkaBootstrap() {
         return hosts.keySet().stream().map(network::kafkaEndpoint).collect(Collectors.joining(","));
@@ -159,6 +192,9 @@ public final class LabCluster implements AutoCloseable {
                 "log.dir=" + host(id).disk().data()));
         mistake.options(id, controllers, network::endpoint, network::peerEndpoint)
                 .forEach((key, value) -> lines.add(key + "=" + value));
+        if (hasStore) {
+            TieredTopics.brokerOptions("file:" + storeLink()).forEach((key, value) -> lines.add(key + "=" + value));
+        }
         if (servesKafka) {
             lines.add("kafka.listener=" + network.kafkaEndpoint(id));
             // Every new coordinator restarts the sessions, so under frequent faults a long one would never expire.

@@ -83,6 +83,10 @@ final class Injector implements Injection {
                         host -> host.faults().lieAboutSyncs(false));
             case BIT_FLIP -> corrupt(hosts, host -> corrupter(id, host).flipBits(fault.get(Parameter.FLIPS)));
             case TRUNCATE -> corrupt(hosts, host -> corrupter(id, host).truncate(fault.get(Parameter.SIZE_BYTES)));
+            case STORE_OUTAGE -> {
+                cluster.beginStoreOutage();
+                yield cluster::endStoreOutage;
+            }
             case CLOCK_JUMP -> setClocks(hosts, fault.get(Parameter.JUMP_MS), 100);
             case CLOCK_DRIFT -> setClocks(hosts, 0, fault.get(Parameter.SPEED_PERCENT));
             case MEMORY_LIMIT ->

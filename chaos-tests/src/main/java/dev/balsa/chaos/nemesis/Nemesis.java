@@ -40,7 +40,8 @@ public final class Nemesis implements AutoCloseable {
             FaultKind.RESTART,
             FaultKind.ROLLING_RESTART,
             FaultKind.CRASH_CLIENT,
-            FaultKind.BOOTSTRAP_CRASH);
+            FaultKind.BOOTSTRAP_CRASH,
+            FaultKind.STORE_OUTAGE);
     private static final int LOOKUP_ATTEMPTS = 5;
     private static final long POLL_INTERVAL_MS = 20;
     private static final long CLOSE_TIMEOUT_SECONDS = 30;

@@ -70,7 +70,15 @@ public enum FaultKind {
     /** Cuts the link between the target and the active controller, or the next broker if that is the target. */
     CONTROLLER_CUT(Scope.SIMULATED),
     /** Recovers a copy of the target's disk by force on another machine, then lets it reach the cluster. */
-    STRAY_COPY(Scope.SIMULATED);
+    STRAY_COPY(Scope.SIMULATED),
+    /** The object store fails every call. With real processes it does so for all brokers, whatever the target. */
+    STORE_OUTAGE(Scope.STORE),
+    /** Work on the object store takes up to this long. */
+    STORE_DELAY(Scope.SIMULATED, Parameter.DELAY_MS),
+    /** Calls of the object store fail: without effect, after their effect, or seconds before it. */
+    STORE_ERRORS(Scope.SIMULATED, Parameter.PERCENT),
+    /** The object store silently truncates new objects and responses, or flips a bit in them. */
+    STORE_DAMAGE(Scope.SIMULATED, Parameter.PERCENT);
 
     /** The targets that a generated plan may choose. */
     enum Scope {
@@ -90,6 +98,8 @@ public enum FaultKind {
         OPERATOR,
         /** Generated only by {@link SwarmPlan}, for the simulator. */
         SIMULATED,
+        /** Generated only by {@link StorePlan}. */
+        STORE,
         /** Deliberately violates the guarantees to test the checkers. Never generated. */
         CONTROL
     }
@@ -119,7 +129,7 @@ public enum FaultKind {
 
     /** Whether {@link PlanGenerator} may choose it. */
     public boolean isGenerated() {
-        return scope != Scope.CONTROL && scope != Scope.OPERATOR && scope != Scope.SIMULATED;
+        return scope != Scope.CONTROL && scope != Scope.OPERATOR && scope != Scope.SIMULATED && scope != Scope.STORE;
     }
 
     /** Whether the target's data is corrupted or lost and must be repaired from other replicas. */

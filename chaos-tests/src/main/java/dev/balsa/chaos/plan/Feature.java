@@ -37,7 +37,13 @@ public enum Feature {
     OPERATOR_FAULTS(0.25),
     FORCED_RECOVERY(0.2),
     UNWITNESSED_ROLLBACK(0.15),
-    STRAY_COPY(0.2);
+    STRAY_COPY(0.2),
+    TIERING(0.3),
+    BACKUPS(0.25),
+    /** Only with tiering or backups. */
+    STORE_FAULTS(0.7),
+    /** Only with backups. */
+    CLUSTER_RESTORE(0.4);
 
     private final double probability;
 
@@ -47,17 +53,34 @@ public enum Feature {
 
     /** Draws a subset without conflicts. Omitting features exposes bugs that they would mask. */
     public static Set<Feature> draw(long seed) {
+        return draw(seed, Set.of());
+    }
+
+    /** Draws a subset that includes these features. */
+    public static Set<Feature> draw(long seed, Set<Feature> required) {
         Randomness random = Randomness.stream(seed, "features");
-        List<Feature> candidates = new ArrayList<>(List.of(values()));
+        List<Feature> candidates = new ArrayList<>(EnumSet.range(PRODUCE, STRAY_COPY));
         random.shuffle(candidates);
+        // Last, so that they do not change which other features a seed draws.
+        candidates.addAll(EnumSet.range(TIERING, CLUSTER_RESTORE));
         Set<Feature> drawn = EnumSet.noneOf(Feature.class);
+        drawn.addAll(required);
         for (Feature candidate : candidates) {
             if (random.chance(candidate.probability)
+                    && candidate.appliesTo(drawn)
                     && drawn.stream().noneMatch(other -> candidate.excludes(other) || other.excludes(candidate))) {
                 drawn.add(candidate);
             }
         }
         return Collections.unmodifiableSet(drawn);
+    }
+
+    private boolean appliesTo(Set<Feature> drawn) {
+        return switch (this) {
+            case STORE_FAULTS -> drawn.contains(TIERING) || drawn.contains(BACKUPS);
+            case CLUSTER_RESTORE -> drawn.contains(BACKUPS);
+            default -> true;
+        };
     }
 
     private boolean excludes(Feature other) {
@@ -69,7 +92,7 @@ public enum Feature {
             // It may lose acknowledged writes and quarantine intact data, which the checkers of these do not excuse.
             case UNWITNESSED_ROLLBACK ->
                 other.deletesRecords()
-                        || EnumSet.of(CLASSIC_GROUPS, TRANSACTIONS, COMPACTION, MEMBERSHIP, STRAY_COPY)
+                        || EnumSet.of(CLASSIC_GROUPS, TRANSACTIONS, COMPACTION, MEMBERSHIP, STRAY_COPY, BACKUPS)
                                 .contains(other);
             default -> false;
         };

@@ -29,7 +29,8 @@ public final class SwarmPlan {
     public static Plan generate(long seed, PlanOptions background, Set<Feature> features) {
         SwarmPlan plan = new SwarmPlan(seed, background);
         features.forEach(feature -> plan.addFaultsOf(feature, features));
-        return new Plan(seed, background.durationMs(), plan.faults);
+        Plan drawn = new Plan(seed, background.durationMs(), plan.faults);
+        return features.contains(Feature.STORE_FAULTS) ? StorePlan.addFaults(drawn, background) : drawn;
     }
 
     private void addFaultsOf(Feature feature, Set<Feature> all) {

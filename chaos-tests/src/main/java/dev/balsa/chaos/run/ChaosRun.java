@@ -14,6 +14,7 @@ import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.workload.Bootstrap;
 import dev.balsa.chaos.workload.Load;
 import dev.balsa.chaos.workload.LoadKind;
+import dev.balsa.chaos.workload.TieredTopics;
 import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.NewTopic;
@@ -101,6 +102,9 @@ public final class ChaosRun {
         if (options.loads().contains(LoadKind.KAFKA)) {
             cluster.enableKafkaListeners();
         }
+        if (options.loads().stream().anyMatch(LoadKind::usesObjectStore)) {
+            cluster.enableObjectStore();
+        }
         BootstrapCrashes.start(cluster, options.plan(), history);
         cluster.awaitHealth(START_TIMEOUT);
         try (ElectionWatch elections = new ElectionWatch(history, cluster.hosts(), createTopics(cluster));
@@ -141,7 +145,9 @@ public final class ChaosRun {
         int brokers = options.lab().brokers();
         Map<Long, String> names = new HashMap<>();
         try (BalsaAdmin admin = cluster.admin(START_TIMEOUT.toMillis())) {
-            admin.createTopic(new NewTopic(topic, partitions, Math.min(REPLICAS, brokers)));
+            Map<String, String> configs =
+                    options.loads().contains(LoadKind.TIERING) ? TieredTopics.configs(2_000, 1) : Map.of();
+            admin.createTopic(new NewTopic(topic, partitions, Math.min(REPLICAS, brokers), configs));
             for (int broker = 1; broker <= brokers; broker++) {
                 for (ReplicaDescription replica : admin.listReplicas(cluster.endpoint(broker), topic)) {
                     names.put(replica.groupId(), replica.partition().toString());

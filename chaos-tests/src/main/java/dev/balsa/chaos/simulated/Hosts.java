@@ -7,6 +7,9 @@ final class Hosts {
     /** Added to a broker's id for the host that runs a copy of its disk. */
     static final int FIRST_COPY = 50;
 
+    /** The same for the brokers of a cluster that restores a backup. */
+    static final int FIRST_RESTORED = 70;
+
     static final int FIRST_CLIENT = 100;
     static final int CLIENT_PORT = 9092;
     static final int PEER_PORT = 9192;

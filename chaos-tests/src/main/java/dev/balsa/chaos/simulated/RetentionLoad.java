@@ -3,11 +3,13 @@ package dev.balsa.chaos.simulated;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.chaos.plan.Feature;
+import dev.balsa.chaos.workload.TieredTopics;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.IntFunction;
 
 /**
@@ -33,12 +35,24 @@ final class RetentionLoad {
         this.hasSeveralBrokers = machines.size() > 1;
         Randomness random = context.world().random("retention");
         for (String name : TOPICS) {
-            Topic topic = new Topic(
-                    new RetentionOracle(name, context.world()::nowMs), RetentionOptions.draw(0, features, random));
+            Topic topic = new Topic(new RetentionOracle(name, context.world()::nowMs), draw(name, 0, random));
             topic.oracle().onChangeInvoked(topic.initial());
             topics.add(topic);
         }
         machines.forEach(machine -> machine.watchImages(this::onImage));
+    }
+
+    private RetentionOptions draw(String topic, int version, Randomness random) {
+        RetentionOptions options = RetentionOptions.draw(version, features, random);
+        return isTiered(topic) ? options.withoutCompaction() : options;
+    }
+
+    private boolean isTiered(String topic) {
+        return features.contains(Feature.TIERING) && !topic.equals(TOPICS.getLast());
+    }
+
+    boolean mayBeCompacted(String topic) {
+        return features.contains(Feature.OPTION_CHANGES) && !isTiered(topic);
     }
 
     private void onImage(MetadataImage image) {
@@ -51,7 +65,9 @@ final class RetentionLoad {
     }
 
     Map<String, String> initialConfigs(String topic) {
-        return topics.get(TOPICS.indexOf(topic)).initial().configs();
+        Map<String, String> configs = new TreeMap<>(isTiered(topic) ? TieredTopics.configs(700, 300) : Map.of());
+        configs.putAll(topics.get(TOPICS.indexOf(topic)).initial().configs());
+        return configs;
     }
 
     /** Starts the clients, once the topics exist. */
@@ -71,7 +87,7 @@ final class RetentionLoad {
             if (features.contains(Feature.OPTION_CHANGES)) {
                 SimulatedClientProcess changer = context.newProcess();
                 IntFunction<RetentionOptions> options =
-                        version -> RetentionOptions.draw(version, features, changer.random());
+                        version -> draw(topic.oracle().topic(), version, changer.random());
                 changer.start(
                         new OptionChanger(changer, context.workload(), topic.oracle(), options),
                         () -> changer.random().between(200, 5_000));

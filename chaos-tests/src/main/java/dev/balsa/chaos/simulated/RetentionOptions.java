@@ -41,6 +41,10 @@ record RetentionOptions(
                 isStrict ? random.pick(List.of(0L, 0L, 4_000L)) : HOUR_MS);
     }
 
+    RetentionOptions withoutCompaction() {
+        return new RetentionOptions(version, true, false, retentionMs, retentionBytes, compactionLagMs);
+    }
+
     static RetentionOptions expiringEverything(int version) {
         return new RetentionOptions(version, true, false, 500, -1, 0);
     }

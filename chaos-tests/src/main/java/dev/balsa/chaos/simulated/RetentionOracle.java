@@ -64,6 +64,11 @@ final class RetentionOracle {
 
     private long endOffset;
 
+    /** An operator has asked to delete the records below this offset. */
+    private long deletedOffset;
+
+    private long deletedUntilMs = -1;
+
     /** @param nowMs the true time */
     RetentionOracle(String topic, LongSupplier nowMs) {
         this.topic = topic;
@@ -102,6 +107,15 @@ final class RetentionOracle {
         }
     }
 
+    void onDeletionInvoked(long beforeOffset) {
+        deletedOffset = Math.max(deletedOffset, beforeOffset);
+    }
+
+    /** From the request that disables tiering until it is enabled again, any record that was sent may be deleted. */
+    void setDiscardingTieredRecords(boolean isDiscarding) {
+        deletedUntilMs = isDiscarding ? NEVER : Math.min(deletedUntilMs, nowMs.getAsLong());
+    }
+
     Write onWriteInvoked(String key, long[] values) {
         Write write = new Write(key, values, nowMs.getAsLong());
         writes.add(write);
@@ -132,7 +146,8 @@ final class RetentionOracle {
             long offset = entry.getKey();
             Write write = entry.getValue();
             Long value = values.get(offset);
-            if (value == null && versions.stream().noneMatch(version -> allows(version, write, offset))) {
+            boolean isDeleted = offset < deletedOffset || write.invokedMs <= deletedUntilMs;
+            if (value == null && !isDeleted && versions.stream().noneMatch(version -> allows(version, write, offset))) {
                 throw violation(
                         offset,
                         "was sent at " + write.invokedMs + " ms and is gone at " + nowMs.getAsLong()

@@ -147,7 +147,7 @@ final class SimulatedInjector {
         List<Integer> brokers = script == null ? targets : script.affectedBrokers();
         activeFaults++;
         begunFaults++;
-        history.event(planned.event(FaultPhase.BEGIN, brokers));
+        context.workload().history().event(planned.event(FaultPhase.BEGIN, brokers));
         Runnable healed = () -> {
             activeFaults--;
             history.event(planned.event(FaultPhase.HEAL, brokers));
@@ -238,6 +238,11 @@ final class SimulatedInjector {
             }
             case BOOTSTRAP_CRASH ->
                 forEach(brokers, broker -> supervisor.crashDuringStartup(broker, fault.get(Parameter.STEP)), _ -> {});
+            case STORE_OUTAGE, STORE_DELAY, STORE_ERRORS, STORE_DAMAGE ->
+                forEach(
+                        brokers,
+                        broker -> machine(broker).store().inject(fault),
+                        broker -> machine(broker).store().heal(fault));
             case WRONG_CLOCK -> setWrongClocks(brokers, fault);
             case METADATA_CUT -> forEach(brokers, network::cutMetadata, network::healMetadata);
             case CONTROLLER_CUT -> {

@@ -11,6 +11,7 @@ import dev.balsa.broker.server.BrokerDependencies;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.server.Node;
 import dev.balsa.chaos.plan.Misconfiguration;
+import dev.balsa.chaos.workload.TieredTopics;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.store.JournaledLogStore;
@@ -78,6 +79,7 @@ final class SimulatedMachine {
     private final int brokers;
     private Misconfiguration mistake = Misconfiguration.NONE;
     private @Nullable Backup backup;
+    private @Nullable FaultyStore objectStore;
     private boolean mayBeRolledBack;
     private boolean changesMembership;
     private final Map<String, String> extraOptions = new TreeMap<>();
@@ -131,6 +133,35 @@ final class SimulatedMachine {
         return twin;
     }
 
+    /** Returns a stopped machine of another cluster, with this one's options and object store. */
+    SimulatedMachine inNewCluster(int brokerId, int size, ExitListener listener) {
+        SimulatedMachine other = new SimulatedMachine(world, network, brokerId, Hosts.FIRST_RESTORED, size, listener);
+        other.extraOptions.putAll(extraOptions);
+        other.connect(store().bucket());
+        return other;
+    }
+
+    /** Sets the object store for the following starts. */
+    void connect(Bucket bucket) {
+        objectStore = new FaultyStore(world, bucket, host());
+        addOptions(TieredTopics.brokerOptions("s3://simulated"));
+    }
+
+    boolean hasStore() {
+        return objectStore != null;
+    }
+
+    FaultyStore store() {
+        return Objects.requireNonNull(objectStore, "the run has no object store");
+    }
+
+    /** Returns the names of a partition's segment files. */
+    List<String> segments(String partition) {
+        return disk.list(DATA.resolve("topics").resolve(partition)).stream()
+                .filter(name -> name.endsWith(".log"))
+                .toList();
+    }
+
     /** As {@link #emptyTwin}, but with a crash-consistent copy of the disk. */
     SimulatedMachine copy() {
         SimulatedMachine copy = emptyTwin();
@@ -141,7 +172,7 @@ final class SimulatedMachine {
 
     /** Reports the broker's metadata after each event that changed it. */
     void watchImages(Consumer<MetadataImage> watcher) {
-        imageWatcher = watcher;
+        imageWatcher = imageWatcher.andThen(watcher);
     }
 
     /** Sets the addresses for the following starts. */
@@ -251,7 +282,7 @@ final class SimulatedMachine {
 
     private void open(SimulatedProcess self) {
         Randomness seeds = Randomness.stream(world.seed(), "broker-" + host() + "-" + starts);
-        SimulatedPlatform runsOn = new SimulatedPlatform(world, network, self, this::openState, seeds);
+        SimulatedPlatform runsOn = new SimulatedPlatform(world, network, self, this::openState, seeds, objectStore);
         platform = runsOn;
         InstantSource wallClock = () -> Instant.ofEpochMilli(EPOCH_MS + world.nowMs() + wallOffsetMs + clockErrorMs);
         BrokerDependencies dependencies = new BrokerDependencies(

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param brokers number of brokers, or 0 to derive it from the seed
  * @param faultsMs simulated duration of the fault phase
  * @param operatorFaults number of operator faults; if positive, brokers also crash during bootstrap
- * @param load the workload: {@code RAW}, {@code TRANSACTIONS}, {@code COMPACTION} or {@code IDLE}
+ * @param load the workload: {@code RAW}, {@code TRANSACTIONS}, {@code COMPACTION} or {@code IDLE}; with {@code swarm},
+ *     {@code TIERING} or {@code BACKUPS} adds that feature to every seed
  * @param membership whether brokers are drained, decommissioned and added again, controllers change and replicas move
  * @param swarm whether each seed draws its own {@link Feature}s, in place of the three options above
  * @param plan the fault plan, or null to generate it from the seed
@@ -60,7 +61,11 @@ public record SimulatedOptions(
     /** Returns the features of a seed; without {@code swarm}, only those that the other options name. */
     public Set<Feature> features(long seed) {
         if (swarm) {
-            return Feature.draw(seed);
+            return switch (load) {
+                case TIERING -> Feature.draw(seed, Set.of(Feature.TIERING));
+                case BACKUPS -> Feature.draw(seed, Set.of(Feature.BACKUPS));
+                default -> Feature.draw(seed);
+            };
         }
         Set<Feature> features = EnumSet.noneOf(Feature.class);
         switch (load) {
@@ -100,9 +105,7 @@ public record SimulatedOptions(
     /** Returns the command that runs one seed with these options. */
     public String replayCommand(long seed) {
         return "balsa simulate --cluster" + (operatorFaults > 0 ? " --operator-faults" : "")
-                + (swarm || (load == LoadKind.RAW && (operatorFaults > 0 || membership))
-                        ? ""
-                        : " --load " + load.text())
+                + (load == LoadKind.RAW && (swarm || operatorFaults > 0 || membership) ? "" : " --load " + load.text())
                 + (membership ? " --membership" : "")
                 + " --replay "
                 + seed

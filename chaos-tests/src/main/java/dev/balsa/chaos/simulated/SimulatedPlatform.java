@@ -4,10 +4,12 @@ import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.server.BrokerNetwork;
 import dev.balsa.broker.server.BrokerPlatform;
+import dev.balsa.chaos.workload.Coverage;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.io.FileIo;
+import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
@@ -16,6 +18,7 @@ import dev.balsa.simulation.engine.Randomness;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
@@ -25,6 +28,8 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedPlatform implements BrokerPlatform {
     private static final String DERIVED_STATE = "balsa-state-";
     private static final String SEGMENT_READS = "balsa-cold-read-";
+    private static final String OBJECT_STORE = "balsa-object-";
+    private static final String REMOTE_READS = "balsa-object-read-";
     private static final long HANDOVER_US = 15;
     private static final long READ_MAX_US = 600;
 
@@ -45,6 +50,7 @@ final class SimulatedPlatform implements BrokerPlatform {
     private final SimulatedProcess process;
     private final StateStores state;
     private final Randomness random;
+    private final @Nullable FaultyStore store;
     private @Nullable MultiRaftHost loops;
     private @Nullable LogDirectories logs;
 
@@ -53,7 +59,9 @@ final class SimulatedPlatform implements BrokerPlatform {
             SimulatedNetwork network,
             SimulatedProcess process,
             StateStores state,
-            Randomness random) {
+            Randomness random,
+            @Nullable FaultyStore store) {
+        this.store = store;
         this.world = world;
         this.network = network;
         this.process = process;
@@ -84,9 +92,21 @@ final class SimulatedPlatform implements BrokerPlatform {
         if (name.equals(DERIVED_STATE)) {
             return new InlineExecutor();
         }
+        FaultyStore objects = store;
+        if (objects != null && name.startsWith(OBJECT_STORE)) {
+            return new SimulatedExecutor(process, () -> {
+                objects.bucket().coverage().count(Coverage.Event.REMOTE_READS, name.equals(REMOTE_READS) ? 1 : 0);
+                return objects.nextDelayUs();
+            });
+        }
         LongSupplier delayUs =
                 name.startsWith(SEGMENT_READS) ? () -> random.between(HANDOVER_US, READ_MAX_US) : () -> HANDOVER_US;
         return new SimulatedExecutor(process, delayUs);
+    }
+
+    @Override
+    public Optional<ObjectStore> objectStore() {
+        return Optional.ofNullable(store);
     }
 
     @Override

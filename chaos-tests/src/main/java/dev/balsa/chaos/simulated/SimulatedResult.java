@@ -3,6 +3,7 @@ package dev.balsa.chaos.simulated;
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.history.History;
 import dev.balsa.chaos.plan.Feature;
+import dev.balsa.chaos.workload.Coverage;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -28,6 +29,7 @@ public record SimulatedResult(
         long simulatedMs,
         long traceHash,
         long copiedBytes,
+        Coverage coverage,
         History history,
         CheckResult checkResult,
         @Nullable Throwable violation,
@@ -57,6 +59,9 @@ public record SimulatedResult(
                 checkResult.statistics().recordsAcknowledged(),
                 checkResult.statistics().recordsReturned(),
                 checkResult.statistics().faultCount());
+        if (!coverage.isEmpty()) {
+            statistics += coverage + ", ";
+        }
         if (copiedBytes > 0) {
             statistics += copiedBytes + " bytes copied, ";
         }

@@ -15,19 +15,23 @@ import dev.balsa.chaos.plan.PlanGenerator;
 import dev.balsa.chaos.plan.PlanOptions;
 import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.plan.SwarmPlan;
+import dev.balsa.chaos.workload.BackupLoad;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.CompactionLoad;
+import dev.balsa.chaos.workload.Coverage;
 import dev.balsa.chaos.workload.FinalCommittedReader;
 import dev.balsa.chaos.workload.FinalKeyReader;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.SessionReader;
+import dev.balsa.chaos.workload.TieredTopics;
 import dev.balsa.chaos.workload.Topics;
 import dev.balsa.chaos.workload.TransactionLoad;
 import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.simulation.engine.EventQueue;
 import dev.balsa.simulation.engine.InvariantViolation;
+import dev.balsa.simulation.engine.Randomness;
 import dev.balsa.simulation.engine.Trace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,6 +40,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -114,6 +119,13 @@ public final class SimulatedRun {
     private final Topics topics;
     private final @Nullable RetentionLoad retention;
     private final ServiceOracle services;
+    private final Coverage coverage = new Coverage();
+    private final Bucket bucket = new Bucket(coverage);
+    private final @Nullable BackupLoad backupLoad;
+
+    /** The options of the topics that keep their records. */
+    private final Map<String, String> topicConfigs;
+
     private final ClassicGroupOracle classicOracle = new ClassicGroupOracle();
     private final List<ClassicGroupClient> classicMembers = new ArrayList<>();
 
@@ -134,10 +146,19 @@ public final class SimulatedRun {
         for (int id = 1; id <= brokers; id++) {
             machines.add(new SimulatedMachine(world, network, id, brokers, this::onBrokerExit));
         }
+        WorkloadContext main = WorkloadContext.of(history, TOPIC, isIdle ? IDLE_PARTITIONS : PARTITIONS, GROUP);
+        backupLoad = features.contains(Feature.BACKUPS) ? new BackupLoad(main, world::nowMs, coverage) : null;
+        Randomness tiering = world.random("tiering");
+        topicConfigs = features.contains(Feature.TIERING)
+                ? TieredTopics.configs(tiering.between(500, 3_000), tiering.pick(List.of(1, 1, 2_000)))
+                : Map.of();
+        if (hasStore()) {
+            machines.forEach(machine -> machine.connect(bucket));
+        }
         context = new SimulatedClientContext(
                 world,
                 network,
-                WorkloadContext.of(history, TOPIC, isIdle ? IDLE_PARTITIONS : PARTITIONS, GROUP),
+                backupLoad == null ? main : backupLoad.context(),
                 machines.stream().map(SimulatedMachine::id).toList(),
                 options.operatorFaults() > 0 || options.membership() ? OPERATOR_SLOWDOWN : 1);
 
@@ -216,6 +237,7 @@ public final class SimulatedRun {
     private static Topics topics(WorkloadContext main, Set<Feature> features, boolean isSwarm) {
         List<WorkloadContext> moved = new ArrayList<>(retentionTopics(main, features));
         moved.add(main);
+        archive(main, features).ifPresent(moved::add);
         WorkloadContext idle = isSwarm ? main.withTopic(TOPIC + "-idle", SWARM_IDLE_PARTITIONS) : main;
         return new Topics(main, idle, moved, new CompactionLoad(main), MEMBERS);
     }
@@ -226,6 +248,17 @@ public final class SimulatedRun {
                         .map(name -> main.withTopic(name, 1))
                         .toList()
                 : List.of();
+    }
+
+    /** Its oracle does not excuse what a rollback without a witness loses. */
+    private static Optional<WorkloadContext> archive(WorkloadContext main, Set<Feature> features) {
+        return features.contains(Feature.TIERING) && !features.contains(Feature.UNWITNESSED_ROLLBACK)
+                ? Optional.of(main.withTopic(TieringLoad.TOPIC, 1))
+                : Optional.empty();
+    }
+
+    private boolean hasStore() {
+        return features.contains(Feature.TIERING) || features.contains(Feature.BACKUPS);
     }
 
     private static boolean hasRetention(Set<Feature> features) {
@@ -302,6 +335,7 @@ public final class SimulatedRun {
                 queue.nowUs() / 1_000,
                 trace.hash(),
                 machines.stream().mapToLong(SimulatedMachine::copiedBytes).sum(),
+                coverage,
                 history,
                 checkResult,
                 violation,
@@ -311,7 +345,8 @@ public final class SimulatedRun {
     /** Starts the brokers on empty disks and creates the topics. */
     private void formCluster() {
         injector.bootstrap(plan);
-        checkedTopics().forEach(topic -> create(topic, Map.of()));
+        checkedTopics().forEach(topic -> create(topic, topicConfigs));
+        archive(context.workload(), features).ifPresent(topic -> create(topic, topicConfigs));
         if (isSwarm) {
             create(context.workload().withTopic(ServiceProbe.TOPIC, 1), Map.of());
             admin.onHealthy(services::onHealthy);
@@ -363,6 +398,9 @@ public final class SimulatedRun {
             retention.start();
         }
         classicMembers.forEach(ClassicGroupClient::start);
+        Optional<TieringLoad> tiering = archive(context.workload(), features)
+                .map(_ -> new TieringLoad(context, topicConfigs, features, coverage));
+        Optional<SimulatedBackups> backups = Optional.ofNullable(backupLoad).map(this::startBackups);
         advance(QUIET_MS);
         phase(Phase.FAULTS);
         injector.schedule(plan);
@@ -379,6 +417,7 @@ public final class SimulatedRun {
         }
         awaitHealthy();
         classicMembers.forEach(ClassicGroupClient::settle);
+        backups.ifPresent(SimulatedBackups::onHealed);
         advance(isIdle ? IDLE_HEALED_MS : HEALED_MS);
         await(
                 "the classic group is stable",
@@ -394,6 +433,8 @@ public final class SimulatedRun {
         adminProcess.stop();
         watcherProcess.stop();
         workload.stop();
+        tiering.ifPresent(TieringLoad::stop);
+        backups.ifPresent(SimulatedBackups::stop);
         advance(LAST_CALLS_MS);
         if (isIdle) {
             awaitQuiescence();
@@ -420,7 +461,8 @@ public final class SimulatedRun {
                     SETTLE_MS,
                     retention::hasEverythingExpired);
         }
-        if (hasTransactions) {
+        tiering.ifPresent(load -> load.awaitScanSince(finalReadMs));
+        if (hasTransactions || backups.isPresent()) {
             FinalCommittedReader reader = startFinalRead(process ->
                     new FinalCommittedReader(process, context.workload().withPartitions(partitions)));
             await("the final read with read_committed is complete", FINAL_READ_MS, reader::isDone);
@@ -438,6 +480,14 @@ public final class SimulatedRun {
                     SETTLE_MS,
                     () -> keyReaders.stream().allMatch(FinalKeyReader::isDone));
         }
+        if (hasStore()) {
+            BucketAudit audit =
+                    startFinalRead(process -> new BucketAudit(process, context.workload(), bucket, machines));
+            new Waiter(world).until("at-rest", audit::isDone, audit::finding);
+        }
+        if (features.contains(Feature.CLUSTER_RESTORE)) {
+            backups.orElseThrow().restoreIntoNewCluster();
+        }
         // A returning witness quarantines its intact directory on purpose.
         if (!PlanGenerator.kindsOf(plan).contains(FaultKind.RESTORE_WITHOUT_WITNESS)) {
             machines.forEach(SimulatedMachine::checkQuarantine);
@@ -445,6 +495,19 @@ public final class SimulatedRun {
         checkSecurityImages();
         phase(Phase.END);
         classicOracle.verify();
+    }
+
+    private SimulatedBackups startBackups(BackupLoad load) {
+        checkedTopics().stream().skip(1).forEach(topic -> load.add(topic, false));
+        archive(context.workload(), features).ifPresent(topic -> load.add(topic, false));
+        if (retention != null) {
+            retentionTopics(context.workload(), features)
+                    .forEach(topic -> load.add(topic, retention.mayBeCompacted(topic.topic())));
+        }
+        if (hasCompaction) {
+            load.add(topics.compaction());
+        }
+        return new SimulatedBackups(context, machines, load);
     }
 
     /** The reader joins no workload, since its operation count depends only on how much was written. */

@@ -2,6 +2,7 @@ package dev.balsa.chaos.simulated;
 
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.RunStatistics.TransactionOutcomes;
+import dev.balsa.chaos.workload.Coverage;
 import dev.balsa.simulation.Seeds;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -23,6 +24,7 @@ public final class SimulatedSeeds {
             long faults,
             long reportedLosses,
             TransactionOutcomes transactions,
+            Coverage coverage,
             long simulatedMs,
             @Nullable SimulatedResult firstFailure) {
         Summary with(SimulatedResult result) {
@@ -35,6 +37,7 @@ public final class SimulatedSeeds {
                     faults + checked.statistics().faultCount(),
                     reportedLosses + checked.reportedLosses(),
                     transactions.plus(checked.statistics().transactions()),
+                    coverage.plus(result.coverage()),
                     simulatedMs + result.simulatedMs(),
                     firstFailure == null && !result.passed() ? result : firstFailure);
         }
@@ -51,8 +54,8 @@ public final class SimulatedSeeds {
     public static Summary run(
             long from, int seeds, int threads, SimulatedOptions options, Consumer<SimulatedResult> onResult)
             throws InterruptedException {
-        AtomicReference<Summary> summary =
-                new AtomicReference<>(new Summary(0, 0, 0, 0, 0, 0, new TransactionOutcomes(0, 0, 0), 0, null));
+        AtomicReference<Summary> summary = new AtomicReference<>(
+                new Summary(0, 0, 0, 0, 0, 0, new TransactionOutcomes(0, 0, 0), new Coverage(), 0, null));
         Seeds.run(from, seeds, threads, seed -> SimulatedRun.run(seed, options), result -> {
             onResult.accept(result);
             summary.updateAndGet(before -> before.with(result));

@@ -45,6 +45,11 @@ final class StrayCopy {
         for (SimulatedMachine machine : isAlone ? List.of(original) : machines) {
             site.add(machine.id() == copy.id() ? copy : machine.emptyTwin());
         }
+        if (original.hasStore()) {
+            // The copy has the cluster's id, so it would delete the cluster's objects.
+            Bucket bucket = original.store().bucket().copy();
+            site.forEach(machine -> machine.connect(bucket));
+        }
         forEachLink(context.network()::cut);
         site.forEach(SimulatedMachine::start);
         SimulatedClientContext clients = new SimulatedClientContext(

@@ -34,6 +34,10 @@ public final class CompactionLoad {
                 .toList();
     }
 
+    List<Topic> topics() {
+        return topics;
+    }
+
     /** A plain and a transactional writer for each topic. */
     List<Function<ClientProcess, RawClient>> writers() {
         List<Function<ClientProcess, RawClient>> factories = new ArrayList<>();

@@ -2,7 +2,6 @@ package dev.balsa.chaos.workload;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
@@ -25,6 +24,7 @@ final class KeyLedger {
         private final long value;
         private final long invokedMs;
         private long offset = -1;
+        private long acknowledgedMs = Long.MAX_VALUE;
         private boolean isRejected;
 
         private Write(String key, long value, long invokedMs) {
@@ -51,9 +51,10 @@ final class KeyLedger {
     }
 
     /** The records are committed, at consecutive offsets. */
-    synchronized void onAcknowledged(List<Write> batch, long baseOffset) {
+    synchronized void onAcknowledged(List<Write> batch, long baseOffset, long nowMs) {
         for (int i = 0; i < batch.size(); i++) {
             batch.get(i).offset = baseOffset + i;
+            batch.get(i).acknowledgedMs = nowMs;
         }
     }
 
@@ -78,7 +79,12 @@ final class KeyLedger {
     }
 
     /** Describes the keys whose state is wrong in a whole read that began after the last write. */
-    synchronized List<String> wrongKeys(List<Read> records) {
+    List<String> wrongKeys(List<Read> records) {
+        return wrongKeys(records, Long.MAX_VALUE, Long.MAX_VALUE);
+    }
+
+    /** The same for a copy that ends at an offset, and must reflect the writes acknowledged before a time. */
+    synchronized List<String> wrongKeys(List<Read> records, long beforeMs, long endOffset) {
         Map<String, Read> latest = new TreeMap<>();
         List<String> wrong = new ArrayList<>();
         for (Read record : records) {
@@ -88,14 +94,19 @@ final class KeyLedger {
             }
         }
         writes.forEach((key, all) -> {
-            Write last = Collections.max(all, Comparator.comparingLong(write -> write.offset));
+            Write last = all.stream()
+                    .filter(write -> write.acknowledgedMs < beforeMs)
+                    .max(Comparator.comparingLong(write -> write.offset))
+                    .orElse(null);
             Read found = latest.get(key);
-            if (last.offset < 0 || (found != null && found.offset() >= last.offset)) {
+            if (last == null || (found != null && found.offset() >= last.offset)) {
                 return;
             }
             boolean isAbsent = found == null || found.value() == TOMBSTONE;
             boolean mayBeDeleted = last.value == TOMBSTONE
-                    || all.stream().anyMatch(write -> write.value == TOMBSTONE && write.isUnknown());
+                    || all.stream()
+                            .anyMatch(write -> write.value == TOMBSTONE
+                                    && (write.isUnknown() || (write.offset > last.offset && write.offset < endOffset)));
             if (!isAbsent || !mayBeDeleted) {
                 wrong.add(key + " was " + (last.value == TOMBSTONE ? "deleted" : "set to " + last.value) + " at offset "
                         + last.offset + ", but the read found " + (found == null ? "nothing" : found));

@@ -7,6 +7,8 @@ import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.FetchedData;
 import dev.balsa.proto.v1.FetchedPartition;
 import dev.balsa.proto.v1.IsolationLevel;
+import dev.balsa.proto.v1.Record;
+import java.util.Collection;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -42,20 +44,18 @@ abstract class KeyReader extends RawClient {
                         switchBroker();
                         failed.accept(FailedCall.of(fetched.getError()));
                     } else {
-                        done.accept(fetched.getData(), records(fetched.getData()));
+                        done.accept(
+                                fetched.getData(),
+                                reads(fetched.getData().getRecords().getRecordsList()));
                     }
                 },
                 failed);
     }
 
-    private static List<KeyLedger.Read> records(FetchedData data) {
-        return data.getRecords().getRecordsList().stream()
+    static List<KeyLedger.Read> reads(Collection<Record> records) {
+        return records.stream()
                 .map(record -> new KeyLedger.Read(
-                        record.getKey().toStringUtf8(),
-                        record.getNullValue()
-                                ? KeyLedger.TOMBSTONE
-                                : RecordValue.decode(record.getValue().toByteArray()),
-                        record.getOffset()))
+                        record.getKey().toStringUtf8(), PartitionContents.valueOf(record), record.getOffset()))
                 .toList();
     }
 }

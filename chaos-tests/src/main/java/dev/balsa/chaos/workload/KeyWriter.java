@@ -88,7 +88,7 @@ final class KeyWriter extends RawClient {
     private void write() {
         List<KeyLedger.Write> batch = new ArrayList<>();
         produce(ProduceRequest.newBuilder(), nextWrite(batch), batch, baseOffset -> {
-            topic.ledger().onAcknowledged(batch, baseOffset);
+            topic.ledger().onAcknowledged(batch, baseOffset, process.nowMs());
             endTurn();
         });
     }
@@ -143,7 +143,7 @@ final class KeyWriter extends RawClient {
                         end,
                         response -> {
                             if (commits) {
-                                topic.ledger().onAcknowledged(batch, baseOffset);
+                                topic.ledger().onAcknowledged(batch, baseOffset, process.nowMs());
                             }
                             continueAs(id, response.getProducerId(), response.getProducerEpoch());
                         },

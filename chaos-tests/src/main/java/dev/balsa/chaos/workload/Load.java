@@ -36,6 +36,7 @@ public final class Load implements AutoCloseable {
     private static final int READS_PER_SECOND = 20;
     private static final int QUERIES_PER_SECOND = 5;
     private static final int MOVES_PER_SECOND = 3;
+    private static final int STEPS_PER_SECOND = 200;
     private static final Duration END_OFFSET_TIMEOUT = Duration.ofSeconds(10);
     private static final String SETUP_TIMEOUT_MS = "30000";
 
@@ -47,6 +48,7 @@ public final class Load implements AutoCloseable {
     private final KafkaProgress kafkaProgress;
     private final Set<LoadKind> kinds;
 
+    private final BackupLoad backups;
     private boolean hasClockJumps;
     /** Stopped first, so that the other clients can read their records. */
     private final List<ClientRunner> senders = new ArrayList<>();
@@ -57,7 +59,7 @@ public final class Load implements AutoCloseable {
 
     /**
      * @param kafkaBootstrap the Kafka listeners, for {@link LoadKind#KAFKA}
-     * @param context names the history, the consumer group and an existing topic
+     * @param shared names the history, the consumer group and an existing topic
      * @param idlePartitions those of another existing topic, for {@link LoadKind#IDLE}; if empty, it uses the same
      * @param sendsPerSecond rate of each sender
      */
@@ -65,13 +67,14 @@ public final class Load implements AutoCloseable {
             Set<LoadKind> kinds,
             Bootstrap bootstrap,
             String kafkaBootstrap,
-            WorkloadContext context,
+            WorkloadContext shared,
             List<TopicPartition> idlePartitions,
             int sendsPerSecond) {
         this.kinds = Set.copyOf(kinds);
         this.bootstrap = bootstrap;
         this.kafkaBootstrap = kafkaBootstrap;
-        this.context = context;
+        this.backups = new BackupLoad(shared, () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()), new Coverage());
+        this.context = kinds.contains(LoadKind.BACKUPS) ? backups.context() : shared;
         this.kafkaProgress = new KafkaProgress(context.partitions());
         this.topics = new Topics(
                 context,
@@ -117,6 +120,8 @@ public final class Load implements AutoCloseable {
                     sender(kind, sendsPerSecond, process -> new Appender(process, context, bootstrap));
                 }
             }
+            case BACKUPS -> backups(sendsPerSecond);
+            case TIERING -> addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
             case COMPACTION -> {
                 if (kinds.size() == 1) {
                     // The other checkers need traffic on the main topic.
@@ -139,6 +144,21 @@ public final class Load implements AutoCloseable {
             // Plain records between those of transactions.
             addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
         }
+    }
+
+    private void backups(int sendsPerSecond) {
+        LoadKind kind = LoadKind.BACKUPS;
+        if (kinds.contains(LoadKind.COMPACTION)) {
+            backups.add(topics.compaction());
+        }
+        addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
+        other(
+                kind,
+                STEPS_PER_SECOND,
+                number -> new RealProcess<>(number, bootstrap, host -> new BackupOperator(host, backups)));
+        backups.racers()
+                .forEach(
+                        racer -> sender(kind, STEPS_PER_SECOND, number -> new RealProcess<>(number, bootstrap, racer)));
     }
 
     private void kafka(int sendsPerSecond) {
@@ -280,7 +300,12 @@ public final class Load implements AutoCloseable {
                 readKeys(factory, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
             }
         }
-        if (kinds.contains(LoadKind.TRANSACTIONS) || kinds.contains(LoadKind.KAFKA)) {
+        if (kinds.contains(LoadKind.BACKUPS)) {
+            finishBackups(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+        }
+        if (kinds.contains(LoadKind.TRANSACTIONS)
+                || kinds.contains(LoadKind.KAFKA)
+                || kinds.contains(LoadKind.BACKUPS)) {
             readCommitted(context, TimeUnit.MILLISECONDS.toNanos(timeoutMs));
             if (hasIdleTopic) {
                 readCommitted(idle, TimeUnit.MILLISECONDS.toNanos(timeoutMs));
@@ -290,6 +315,20 @@ public final class Load implements AutoCloseable {
 
     private <C extends RawClient> RealProcess<C> newProcess(Function<ClientProcess, C> factory) {
         return new RealProcess<>(context.processes().getAndIncrement(), bootstrap, factory);
+    }
+
+    private void finishBackups(long deadlineNanos) throws IOException {
+        try (RealProcess<BackupOperator> process = newProcess(host -> new BackupOperator(host, backups))) {
+            process.client().finish();
+            while (!process.client().isDone()) {
+                if (System.nanoTime() - deadlineNanos > 0) {
+                    throw new IOException("the last backup and restore timed out: "
+                            + process.client().obstacle());
+                }
+                process.act();
+            }
+        }
+        context.history().event(new HistoryEvent.Note(backups.coverage.toString(), null));
     }
 
     private void readKeys(Function<ClientProcess, FinalKeyReader> factory, long deadlineNanos) throws IOException {

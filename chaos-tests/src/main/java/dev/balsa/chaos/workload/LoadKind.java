@@ -22,6 +22,9 @@ public enum LoadKind {
     KAFKA("producers, consumers, transactions and groups of every protocol, using kafka-clients; not a default"),
     COMPACTION("values and tombstones on compacted topics, checked on every replica; not a default"),
     APPENDS("sixteen writers that race with conditional appends for one partition; not a default"),
+    TIERING("the other workloads on a tiered topic with small segments, and outages of the store; not a default"),
+    BACKUPS(
+            "backups that race with transactions and are verified, restored and deleted, and outages of the store; not a default"),
     MOVES("leadership transfers and partition reassignments under load"),
     TRANSACTIONS(
             "transactions that commit, abort, time out and are fenced, with late requests, and read_committed consumers");
@@ -35,6 +38,10 @@ public enum LoadKind {
     /** Returns the name used on the command line and in histories. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
+    }
+
+    public boolean usesObjectStore() {
+        return this == TIERING || this == BACKUPS;
     }
 
     /** Returns a one-line description. */
@@ -66,7 +73,7 @@ public enum LoadKind {
      * controllers and other topics as they are.
      */
     public static Set<LoadKind> all() {
-        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION, APPENDS));
+        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION, APPENDS, TIERING, BACKUPS));
     }
 
     public static Optional<LoadKind> ofText(String text) {

@@ -97,7 +97,7 @@ record RawOffsets(RawClient client, String group) {
                 failed);
     }
 
-    private static Map<String, Long> offsets(FetchOffsetsResponse response) {
+    static Map<String, Long> offsets(FetchOffsetsResponse response) {
         Map<String, Long> offsets = new TreeMap<>();
         for (FetchedOffset fetched : response.getOffsetsList()) {
             if (fetched.hasOffset()) {

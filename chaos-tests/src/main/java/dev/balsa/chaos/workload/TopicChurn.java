@@ -33,6 +33,11 @@ public final class TopicChurn extends TopicClient {
         return topic.contains(INFIX);
     }
 
+    /** Names another workload's topic that may be deleted at any time. */
+    public static String name(String prefix, String suffix) {
+        return prefix + INFIX + suffix;
+    }
+
     private String topic() {
         return context.topic() + INFIX + process.number() + "-" + topics;
     }

@@ -61,7 +61,11 @@ class PlanTextTest {
             "41 at 30ms for 10ms wrong-clock(5,running,corrected) one(1)",
             "42 at 30ms for 10ms metadata-cut one(1)",
             "43 at 30ms for 10ms controller-cut one(1)",
-            "44 at 30ms for 10ms stray-copy one(1)");
+            "44 at 30ms for 10ms stray-copy one(1)",
+            "45 at 30ms for 10ms store-outage all",
+            "46 at 30ms for 10ms store-delay(500) all",
+            "47 at 30ms for 10ms store-errors(10) one(1)",
+            "48 at 30ms for 10ms store-damage(10) one(1)");
 
     @Test
     void everyFaultAndTargetRoundTrips() throws PlanFormatException {

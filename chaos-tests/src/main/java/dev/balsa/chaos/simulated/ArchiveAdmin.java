@@ -1,0 +1,122 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.chaos.workload.ClientProcess;
+import dev.balsa.chaos.workload.Coverage;
+import dev.balsa.chaos.workload.ScriptedClient;
+import dev.balsa.chaos.workload.WorkloadContext;
+import dev.balsa.proto.v1.AlterTopicRequest;
+import dev.balsa.proto.v1.DeleteRecordsRequest;
+import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.ListOffsetsRequest;
+import dev.balsa.proto.v1.PartitionServiceGrpc;
+import dev.balsa.proto.v1.TopicServiceGrpc;
+import dev.balsa.simulation.engine.InvariantViolation;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Deletes records of a tiered topic, looks them up by time, and switches its tiering off and on. */
+final class ArchiveAdmin extends ScriptedClient {
+    private final RetentionOracle oracle;
+    private final Map<String, String> configs;
+    private final Coverage coverage;
+    private final dev.balsa.proto.v1.TopicPartition target;
+    private long logStart;
+    private boolean isFinishing;
+
+    ArchiveAdmin(
+            ClientProcess process,
+            WorkloadContext context,
+            RetentionOracle oracle,
+            Map<String, String> configs,
+            Coverage coverage) {
+        super(process, context);
+        this.oracle = oracle;
+        this.configs = configs;
+        this.coverage = coverage;
+        this.target = dev.balsa.proto.v1.TopicPartition.newBuilder()
+                .setTopic(oracle.topic())
+                .build();
+        next();
+    }
+
+    /** Stops once tiering is on. */
+    void finish() {
+        isFinishing = true;
+    }
+
+    private void next() {
+        pause(random.between(1, 2_000), () -> {
+            int choice = random.between(0, 9);
+            if (isFinishing) {
+                rest();
+            } else if (choice < 2) {
+                trim(random.between(0, oracle.endOffset()));
+            } else if (choice == 2) {
+                switchOff(Map.of("remote.log.copy.disable", "true", "local.retention.ms", "-2"));
+            } else if (choice == 3 && random.chance(0.5)) {
+                oracle.setDiscardingTieredRecords(true);
+                switchOff(Map.of("remote.storage.enable", "false", "remote.log.delete.on.disable", "true"));
+            } else {
+                lookUp();
+            }
+        });
+    }
+
+    private void trim(long offset) {
+        oracle.onDeletionInvoked(offset);
+        ask(
+                PartitionServiceGrpc.getDeleteRecordsMethod(),
+                DeleteRecordsRequest.newBuilder()
+                        .setTarget(target)
+                        .setBeforeOffset(offset)
+                        .build(),
+                response -> {
+                    logStart = Math.max(logStart, response.getLogStartOffset());
+                    coverage.count(Coverage.Event.LOGS_TRIMMED);
+                    next();
+                });
+    }
+
+    /** Every record is later than the time, so the lookup must find the first that is not deleted. */
+    private void lookUp() {
+        long endOffset = oracle.endOffset();
+        ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
+        request.addPartitionsBuilder().setTarget(target).setTimestampMs(1);
+        ask(FetchServiceGrpc.getListOffsetsMethod(), request.build(), response -> {
+            if (response.getOffsets(0).hasOffset()) {
+                long found = response.getOffsets(0).getOffset();
+                if (found >= 0 && found < logStart) {
+                    throw new InvariantViolation("retention", "A lookup by time found the deleted offset " + found);
+                }
+                oracle.onRead(0, found < 0 ? endOffset : found, Map.of());
+                next();
+            }
+        });
+    }
+
+    private void switchOff(Map<String, String> off) {
+        Map<String, String> on = new TreeMap<>(configs);
+        on.putAll(Map.of("remote.log.copy.disable", "false", "remote.log.delete.on.disable", "false"));
+        alter(
+                off,
+                () -> pause(
+                        random.between(1, 3_000),
+                        () -> alter(on, () -> {
+                            oracle.setDiscardingTieredRecords(false);
+                            next();
+                        })));
+    }
+
+    private void alter(Map<String, String> changes, Runnable then) {
+        ask(
+                TopicServiceGrpc.getAlterTopicMethod(),
+                AlterTopicRequest.newBuilder()
+                        .setName(oracle.topic())
+                        .putAllSetConfigs(new TreeMap<>(changes))
+                        .build(),
+                _ -> {
+                    coverage.count(Coverage.Event.TIERING_SWITCHES);
+                    then.run();
+                });
+    }
+}

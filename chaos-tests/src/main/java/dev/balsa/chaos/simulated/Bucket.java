@@ -1,0 +1,97 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.chaos.workload.Coverage;
+import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.simulation.engine.InvariantViolation;
+import dev.balsa.testing.MemoryObjectStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** The objects of a simulated store. Fails the run as soon as a manifest names a missing or damaged object. */
+final class Bucket {
+    private final MemoryObjectStore objects = new MemoryObjectStore();
+    private final Coverage coverage;
+
+    /** The keys that each manifest names. */
+    private final Map<String, Set<String>> manifests = new TreeMap<>();
+
+    /** A late write may bring a deleted manifest back for a while. */
+    private final Set<String> deleted = new HashSet<>();
+
+    Bucket(Coverage coverage) {
+        this.coverage = coverage;
+    }
+
+    /** For reading only. */
+    MemoryObjectStore objects() {
+        return objects;
+    }
+
+    Coverage coverage() {
+        return coverage;
+    }
+
+    static boolean isSegment(String key) {
+        return key.contains("/topics/") && key.endsWith(".log");
+    }
+
+    Bucket copy() {
+        Bucket copy = new Bucket(new Coverage());
+        objects.contents("").forEach(copy::putUnchecked);
+        return copy;
+    }
+
+    boolean isInBackup(String key) {
+        return manifests.values().stream().anyMatch(named -> named.contains(key));
+    }
+
+    void put(String key, byte[] bytes) {
+        putUnchecked(key, bytes);
+        if (isSegment(key)) {
+            coverage.count(Coverage.Event.SEGMENTS_UPLOADED);
+        } else if (key.startsWith(ObjectKeys.MANIFESTS) && !deleted.contains(key)) {
+            manifests.put(key, verify(key));
+        }
+    }
+
+    void putUnchecked(String key, byte[] bytes) {
+        try {
+            objects.put(key, bytes);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private Set<String> verify(String manifest) {
+        Set<String> keys = new HashSet<>(Set.of(manifest));
+        try {
+            List<StoredObject> named = new ArrayList<>();
+            StoredObjects.walk(objects, StoredObjects.readManifest(objects, manifest), named::add);
+            for (StoredObject object : named) {
+                StoredObjects.verify(objects, object);
+                keys.add(object.getKey());
+            }
+        } catch (IOException e) {
+            throw new InvariantViolation("backup-objects", manifest + " was written, but " + e.getMessage(), e);
+        }
+        return keys;
+    }
+
+    void delete(String key) {
+        deleted.add(key);
+        manifests.remove(key);
+        if (isInBackup(key)) {
+            throw new InvariantViolation("backup-objects", key + " was deleted, although a backup needs it");
+        }
+        objects.lose(key);
+        coverage.count(Coverage.Event.OBJECTS_DELETED);
+    }
+}

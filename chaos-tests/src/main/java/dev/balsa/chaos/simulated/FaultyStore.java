@@ -1,0 +1,182 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.chaos.plan.Fault;
+import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.Parameter;
+import dev.balsa.chaos.workload.Coverage;
+import dev.balsa.log.io.ObjectStore;
+import dev.balsa.log.io.ObjectStoreException;
+import dev.balsa.simulation.engine.InvariantViolation;
+import dev.balsa.simulation.engine.Randomness;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+
+/** One machine's access to a {@link Bucket}. A call takes no time, so latency delays the tasks that make calls. */
+final class FaultyStore implements ObjectStore {
+    private static final long MAX_LATE_MS = 6_000;
+    private static final int LATENCY_MS = 10;
+
+    private final SimulatedWorld world;
+    private final Bucket bucket;
+    private final int host;
+    private final Randomness random;
+    private final List<Fault> faults = new ArrayList<>();
+    private Predicate<String> isForeign = _ -> false;
+    private Predicate<String> isHidden = _ -> false;
+
+    FaultyStore(SimulatedWorld world, Bucket bucket, int host) {
+        this.world = world;
+        this.bucket = bucket;
+        this.host = host;
+        this.random = world.random("store-" + host);
+    }
+
+    Bucket bucket() {
+        return bucket;
+    }
+
+    void inject(Fault fault) {
+        faults.add(fault);
+    }
+
+    void heal(Fault fault) {
+        faults.remove(fault);
+    }
+
+    /** Fails the run if the machine writes or deletes such a key. */
+    void forbidChanges(Predicate<String> keys) {
+        isForeign = keys;
+    }
+
+    /** Makes these objects look deleted to the machine's reads. */
+    void hide(Predicate<String> keys) {
+        isHidden = keys;
+    }
+
+    long nextDelayUs() {
+        return random.between(100, SimulatedRun.us(LATENCY_MS + level(FaultKind.STORE_DELAY, Parameter.DELAY_MS)));
+    }
+
+    private int level(FaultKind kind, Parameter parameter) {
+        return faults.stream()
+                .filter(fault -> fault.kind() == kind)
+                .mapToInt(fault -> fault.get(parameter))
+                .sum();
+    }
+
+    private boolean strikes(FaultKind kind) {
+        boolean strikes = random.chance(level(kind, Parameter.PERCENT) / 100.0);
+        bucket.coverage().count(Coverage.Event.STORE_FAULTS, strikes ? 1 : 0);
+        return strikes;
+    }
+
+    @Override
+    public void put(String key, long sizeBytes, Content content) throws IOException {
+        try (InputStream in = content.open()) {
+            write(key, in.readNBytes(Math.toIntExact(sizeBytes)));
+        }
+    }
+
+    @Override
+    public void copy(String fromKey, String toKey) throws IOException {
+        write(toKey, bucket.objects().get(fromKey, 0, Integer.MAX_VALUE));
+    }
+
+    /** Never damages an existing object, which may be the only copy of its records. */
+    private void write(String key, byte[] bytes) throws IOException {
+        if (bucket.objects().head(key).isEmpty() && strikes(FaultKind.STORE_DAMAGE)) {
+            call("damaged put", key);
+            bucket.putUnchecked(key, damage(bytes));
+        } else {
+            change("put", key, () -> bucket.put(key, bytes));
+        }
+    }
+
+    @Override
+    public byte[] get(String key, long position, int length) throws IOException {
+        call("get", key);
+        if (isHidden.test(key)) {
+            throw ObjectStoreException.notFound(key);
+        }
+        byte[] bytes = bucket.objects().get(key, position, length);
+        return strikes(FaultKind.STORE_DAMAGE) ? damage(bytes) : bytes;
+    }
+
+    @Override
+    public OptionalLong head(String key) throws IOException {
+        call("head", key);
+        return bucket.objects().head(key);
+    }
+
+    @Override
+    public Page list(String prefix, String token) throws IOException {
+        call("list", prefix);
+        return bucket.objects().list(prefix, token);
+    }
+
+    @Override
+    public void delete(String key) throws IOException {
+        change("delete", key, () -> bucket.delete(key));
+    }
+
+    private byte[] damage(byte[] bytes) {
+        if (bytes.length == 0) {
+            return bytes;
+        }
+        int position = random.nextInt(bytes.length);
+        byte[] damaged = bytes.clone();
+        damaged[position] ^= (byte) (1 << random.nextInt(Byte.SIZE));
+        world.trace().record(host, "store", position, "damages byte " + position);
+        return random.chance(0.3) ? Arrays.copyOf(bytes, position) : damaged;
+    }
+
+    private void change(String operation, String key, Runnable effect) throws ObjectStoreException {
+        call(operation, key);
+        if (isForeign.test(key)) {
+            failRun(new InvariantViolation("foreign-object", "A restored cluster tried to " + operation + " " + key));
+        }
+        boolean fails = strikes(FaultKind.STORE_ERRORS);
+        if (fails && random.chance(0.6)) {
+            world.queue().in(random.between(0, SimulatedRun.us(MAX_LATE_MS)), () -> {
+                world.trace().record(host, "store", key.hashCode(), "late " + operation + " " + key);
+                effect.run();
+            });
+        } else {
+            try {
+                effect.run();
+            } catch (InvariantViolation violation) {
+                failRun(violation);
+            }
+        }
+        if (fails) {
+            throw unavailable();
+        }
+    }
+
+    /** Throws outside the broker's task, which would take it for a fault of the store. */
+    private void failRun(InvariantViolation violation) {
+        world.queue().in(0, () -> {
+            throw violation;
+        });
+    }
+
+    private void call(String operation, String key) throws ObjectStoreException {
+        world.trace().record(host, "store", key.hashCode(), operation + " " + key);
+        if (faults.contains(Fault.of(FaultKind.STORE_OUTAGE))) {
+            bucket.coverage().count(Coverage.Event.STORE_FAULTS);
+            throw unavailable();
+        } else if (strikes(FaultKind.STORE_ERRORS)) {
+            throw unavailable();
+        }
+    }
+
+    private ObjectStoreException unavailable() {
+        world.trace().record(host, "store", 0, "fails");
+        return new ObjectStoreException(ObjectStoreException.Kind.UNAVAILABLE, "the simulated store failed");
+    }
+}

@@ -1,0 +1,25 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.simulation.engine.InvariantViolation;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** Advances a simulation until a condition holds. */
+record Waiter(SimulatedWorld world) {
+    private static final long LIMIT_MS = 60_000;
+    private static final long STEP_MS = 50;
+
+    void advance(long ms) {
+        world.queue().runUntil(world.queue().nowUs() + SimulatedRun.us(ms));
+    }
+
+    /** Fails the run as a violation of the invariant if the condition does not hold within a minute. */
+    void until(String invariant, BooleanSupplier condition, Supplier<String> obstacle) {
+        for (long ms = 0; !condition.getAsBoolean(); ms += STEP_MS) {
+            if (ms >= LIMIT_MS) {
+                throw new InvariantViolation(invariant, "After " + LIMIT_MS + " ms, " + obstacle.get());
+            }
+            advance(STEP_MS);
+        }
+    }
+}

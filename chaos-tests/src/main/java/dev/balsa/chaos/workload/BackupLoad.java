@@ -1,0 +1,105 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.chaos.history.HistoryEvent;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/** What the clients of the backup workload share. Thread-safe. */
+public final class BackupLoad {
+    /** The turns that the {@link #racers} take together at each backup. */
+    private static final int RACING_TURNS = 30;
+
+    private static final double STRAY_TURN_CHANCE = 0.005;
+
+    /**
+     * A topic that is restored and compared with its original.
+     *
+     * @param isCompacted whether it is compacted at any time
+     */
+    public record Source(WorkloadContext topic, boolean isCompacted) {}
+
+    final Coverage coverage;
+    final CutLedger ledger;
+    final Map<String, KeyLedger> keyLedgers = new ConcurrentHashMap<>();
+    private final WorkloadContext main;
+    private final List<Source> sources = new CopyOnWriteArrayList<>();
+    private final Map<String, Long> beganMs = new ConcurrentHashMap<>();
+    private final AtomicInteger racingTurns = new AtomicInteger();
+
+    /** @param nowMs the clock of {@link ClientProcess#nowMs} */
+    public BackupLoad(WorkloadContext context, LongSupplier nowMs, Coverage coverage) {
+        this.coverage = coverage;
+        this.ledger = new CutLedger(context.history(), nowMs, coverage);
+        this.main = new WorkloadContext(
+                ledger, context.topic(), context.partitions(), context.group(), context.processes(), context.values());
+        add(main, false);
+    }
+
+    /** Returns the context that all workloads must use, so that restores are checked against their operations. */
+    public WorkloadContext context() {
+        return main;
+    }
+
+    /** Adds a {@link Source}. */
+    public void add(WorkloadContext topic, boolean isCompacted) {
+        sources.add(new Source(topic, isCompacted));
+    }
+
+    public void add(CompactionLoad compaction) {
+        for (CompactionLoad.Topic topic : compaction.topics()) {
+            add(topic.context(), true);
+            keyLedgers.put(topic.context().topic(), topic.ledger());
+        }
+    }
+
+    /** The first is the main topic. */
+    public List<Source> sources() {
+        return List.copyOf(sources);
+    }
+
+    /** Returns clients that commit transactions and offsets back to back during a cut, and rarely otherwise. */
+    public List<Function<ClientProcess, RawClient>> racers() {
+        String id = main.group() + "-txn-racer";
+        return List.of(
+                process -> racing(new RawTransactor(process, main, id, List.of(id))),
+                process -> racing(new AtomicWriter(process, main, id + "-atomic")),
+                process -> racing(new PositionCommitter(process, main)));
+    }
+
+    private RawClient racing(RawClient client) {
+        return new RawClient(client.process, main) {
+            @Override
+            public void act() {
+                if (racingTurns.getAndUpdate(turns -> Math.max(0, turns - 1)) > 0 || random.chance(STRAY_TURN_CHANCE)) {
+                    client.act();
+                } else {
+                    endTurn();
+                }
+            }
+        };
+    }
+
+    void startRace() {
+        racingTurns.set(RACING_TURNS);
+    }
+
+    /** Reports a time at which a backup had not begun. Only the first report counts. */
+    void onBackupSeen(String backupId, long absentMs) {
+        beganMs.putIfAbsent(backupId, absentMs);
+    }
+
+    long beganMs(String backupId) {
+        return beganMs.getOrDefault(backupId, Long.MIN_VALUE);
+    }
+
+    void report(String backupId, String subject, List<String> wrong) {
+        main.history()
+                .event(new HistoryEvent.BackupChecked(
+                        backupId, subject, wrong.stream().limit(10).toList()));
+    }
+}

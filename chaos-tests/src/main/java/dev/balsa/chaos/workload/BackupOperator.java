@@ -1,0 +1,252 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.AlterConfigsRequest;
+import dev.balsa.proto.v1.Backup;
+import dev.balsa.proto.v1.BackupJob;
+import dev.balsa.proto.v1.BackupJobKind;
+import dev.balsa.proto.v1.BackupJobState;
+import dev.balsa.proto.v1.BackupServiceGrpc;
+import dev.balsa.proto.v1.ConfigResourceType;
+import dev.balsa.proto.v1.ConfigServiceGrpc;
+import dev.balsa.proto.v1.CreateBackupRequest;
+import dev.balsa.proto.v1.DeleteBackupRequest;
+import dev.balsa.proto.v1.DeleteTopicRequest;
+import dev.balsa.proto.v1.GetBackupStatusRequest;
+import dev.balsa.proto.v1.ListBackupsRequest;
+import dev.balsa.proto.v1.ObjectProblem;
+import dev.balsa.proto.v1.RestoreBackupRequest;
+import dev.balsa.proto.v1.TopicServiceGrpc;
+import dev.balsa.proto.v1.VerifyBackupRequest;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** Takes, schedules, cancels, verifies and deletes backups, and restores their topics under new names. */
+public final class BackupOperator extends ScriptedClient {
+    private final BackupLoad load;
+    private final Set<String> listed = new HashSet<>();
+    private final Set<String> deleted = new HashSet<>();
+    private List<Backup> backups = List.of();
+    private long lastStatusMs = Long.MIN_VALUE;
+    private int requests;
+    private boolean isFinishing;
+    private boolean isLastRound;
+    private boolean isDone;
+
+    public BackupOperator(ClientProcess process, BackupLoad load) {
+        super(process, load.context());
+        this.load = load;
+        next();
+    }
+
+    /** Ends with a round in which everything must succeed. Call once the faults are healed. */
+    public void finish() {
+        isFinishing = true;
+    }
+
+    public boolean isDone() {
+        return isDone;
+    }
+
+    /** Returns the backups of the last listing that were never asked to be deleted. */
+    public List<String> backupIds() {
+        return backups.stream()
+                .map(Backup::getBackupId)
+                .filter(id -> !deleted.contains(id))
+                .toList();
+    }
+
+    private void next() {
+        pause(random.between(1, 1_500), () -> status(_ -> list(this::choose)));
+    }
+
+    private void choose() {
+        int choice = random.between(0, 9);
+        if (isFinishing) {
+            schedule(0, this::lastRound);
+        } else if (backups.isEmpty() || choice < 4) {
+            create(this::next);
+        } else if (choice < 7) {
+            BackupLoad.Source source = random.chance(0.5) ? load.sources().getFirst() : random.pick(load.sources());
+            restore(random.pick(backups).getBackupId(), source, this::next);
+        } else if (choice == 7) {
+            delete(random.pick(backups).getBackupId(), this::next);
+        } else if (choice == 8) {
+            verify(List.of(random.pick(backups).getBackupId()), "", this::next);
+        } else {
+            schedule(random.between(2_000, 6_000), this::next);
+        }
+    }
+
+    private void lastRound() {
+        isLastRound = true;
+        Runnable done = () -> {
+            isDone = true;
+            rest();
+        };
+        create(() -> list(() -> verify(backups.stream().map(Backup::getBackupId).toList(), "", () -> {
+            if (backupIds().isEmpty()) {
+                load.report("", "listing", List.of("there is no backup"));
+                done.run();
+            } else {
+                restore(random.pick(backupIds()), load.sources().getFirst(), done);
+            }
+        })));
+    }
+
+    private void status(Consumer<List<BackupJob>> then) {
+        long invokedMs = process.nowMs();
+        ask(BackupServiceGrpc.getGetBackupStatusMethod(), GetBackupStatusRequest.getDefaultInstance(), response -> {
+            response.getJobsList().stream()
+                    .filter(job -> job.getKind() == BackupJobKind.BACKUP_JOB_KIND_BACKUP)
+                    .forEach(job -> load.onBackupSeen(job.getBackupId(), lastStatusMs));
+            lastStatusMs = invokedMs;
+            then.accept(response.getJobsList());
+        });
+    }
+
+    private void list(Runnable then) {
+        ask(BackupServiceGrpc.getListBackupsMethod(), ListBackupsRequest.getDefaultInstance(), response -> {
+            backups = response.getBackupsList();
+            for (Backup backup : backups) {
+                if (listed.add(backup.getBackupId())) {
+                    load.coverage.count(
+                            backup.getScheduled() ? Coverage.Event.SCHEDULED_BACKUPS : Coverage.Event.BACKUPS);
+                }
+            }
+            onProblems("", "listing", response.getProblemsList());
+            then.run();
+        });
+    }
+
+    /** Until the last round, the store may damage responses. */
+    private void onProblems(String backupId, String subject, List<ObjectProblem> problems) {
+        if (isLastRound) {
+            load.report(
+                    backupId,
+                    subject,
+                    problems.stream()
+                            .map(each -> each.getKey() + ": " + each.getProblem())
+                            .toList());
+        }
+    }
+
+    private void schedule(long intervalMs, Runnable then) {
+        var request = AlterConfigsRequest.newBuilder().setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER);
+        request.addChangesBuilder().setName("backup.interval.ms").setValue(Long.toString(intervalMs));
+        request.addChangesBuilder().setName("backup.keep").setValue(intervalMs == 0 ? "100" : "2");
+        ask(ConfigServiceGrpc.getAlterConfigsMethod(), request.build(), _ -> then.run());
+    }
+
+    private String nextRequestId() {
+        return process.number() + "-" + ++requests;
+    }
+
+    private void create(Runnable then) {
+        CreateBackupRequest request = CreateBackupRequest.newBuilder()
+                .setRequestId(nextRequestId())
+                .setFull(random.chance(0.15))
+                .build();
+        long invokedMs = process.nowMs();
+        load.startRace();
+        ask(BackupServiceGrpc.getCreateBackupMethod(), request, response -> {
+            BackupJob job = response.getJob();
+            load.onBackupSeen(job.getBackupId(), invokedMs);
+            load.startRace();
+            if (!isLastRound && random.chance(0.1)) {
+                pause(random.between(0, 200), () -> delete(job.getBackupId(), then));
+            } else {
+                await(job, then, then);
+            }
+        });
+    }
+
+    private void await(BackupJob started, Runnable complete, Runnable failed) {
+        status(jobs -> {
+            BackupJob job = jobs.stream()
+                    .filter(each -> each.getJobId().equals(started.getJobId()))
+                    .findFirst()
+                    .orElse(started);
+            if (job.getState() == BackupJobState.BACKUP_JOB_STATE_COMPLETE) {
+                complete.run();
+            } else if (job.getState() == BackupJobState.BACKUP_JOB_STATE_FAILED) {
+                load.coverage.count(Coverage.Event.JOBS_FAILED);
+                context.history().event(new HistoryEvent.Note(job.getKind() + " failed: " + job.getError(), null));
+                if (isLastRound) {
+                    load.report(job.getBackupId(), "job", List.of("failed without a fault: " + job.getError()));
+                }
+                failed.run();
+            }
+        });
+    }
+
+    private void delete(String backupId, Runnable then) {
+        deleted.add(backupId);
+        ask(
+                BackupServiceGrpc.getDeleteBackupMethod(),
+                DeleteBackupRequest.newBuilder().setBackupId(backupId).build(),
+                _ -> {
+                    load.coverage.count(Coverage.Event.BACKUPS_DELETED);
+                    then.run();
+                },
+                on(then, ErrorReason.BACKUP_NOT_FOUND));
+    }
+
+    private void verify(List<String> backupIds, String token, Runnable then) {
+        if (backupIds.isEmpty()) {
+            then.run();
+            return;
+        }
+        ask(
+                BackupServiceGrpc.getVerifyBackupMethod(),
+                VerifyBackupRequest.newBuilder()
+                        .setBackupId(backupIds.getFirst())
+                        .setPageToken(token)
+                        .build(),
+                response -> {
+                    onProblems(backupIds.getFirst(), "verification", response.getProblemsList());
+                    int finished = response.getNextPageToken().isEmpty() ? 1 : 0;
+                    load.coverage.count(Coverage.Event.BACKUPS_VERIFIED, finished);
+                    verify(backupIds.subList(finished, backupIds.size()), response.getNextPageToken(), then);
+                },
+                on(isLastRound ? this::lastRound : then, ErrorReason.BACKUP_NOT_FOUND));
+    }
+
+    private void restore(String backupId, BackupLoad.Source source, Runnable then) {
+        String id = nextRequestId();
+        String name = TopicChurn.name("restored", id);
+        Runnable drop = () -> ask(
+                TopicServiceGrpc.getDeleteTopicMethod(),
+                DeleteTopicRequest.newBuilder().setName(name).build(),
+                _ -> then.run(),
+                on(then, ErrorReason.UNKNOWN_TOPIC));
+        Runnable check = () -> {
+            load.coverage.count(Coverage.Event.TOPIC_RESTORES);
+            new RestoreCheck(load, backupId, this, this).topic(source, name, drop);
+        };
+        ask(
+                BackupServiceGrpc.getRestoreBackupMethod(),
+                RestoreBackupRequest.newBuilder()
+                        .setRequestId(id)
+                        .setBackupId(backupId)
+                        .setTopic(source.topic().topic())
+                        .setNewName(name)
+                        .build(),
+                response -> await(response.getJob(), check, drop),
+                // The schedule may have deleted the backup, and a compacted topic may be younger than it.
+                on(isLastRound ? this::lastRound : then, ErrorReason.BACKUP_NOT_FOUND, ErrorReason.UNKNOWN_TOPIC));
+    }
+
+    /** Continues after these errors; the request is repeated after any other. */
+    private static Consumer<FailedCall> on(Runnable then, ErrorReason... reasons) {
+        return failure -> {
+            if (Arrays.stream(reasons).anyMatch(failure::is)) {
+                then.run();
+            }
+        };
+    }
+}

@@ -1,0 +1,206 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.chaos.history.AckLevel;
+import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.chaos.history.HistoryRecorder;
+import dev.balsa.chaos.history.Request;
+import dev.balsa.chaos.history.Response;
+import dev.balsa.chaos.plan.FaultKind;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+
+/** Follows the history of a run, to tell whether restored records and offsets are one consistent cut. Thread-safe. */
+final class CutLedger implements HistoryRecorder {
+    private static final long NEVER = Long.MAX_VALUE;
+
+    private record Acknowledged(String partition, long offset, long timeMs) {}
+
+    private record Slot(String group, String partition) {}
+
+    private static final class Transaction {
+        private final List<Request.Send> sends = new ArrayList<>();
+        private final Map<Slot, Long> offsets = new LinkedHashMap<>();
+        private long committedMs = NEVER;
+
+        long countIn(Set<Long> values) {
+            return values().filter(values::contains).count();
+        }
+
+        LongStream values() {
+            return sends.stream().flatMapToLong(send -> Arrays.stream(send.values()));
+        }
+    }
+
+    private final HistoryRecorder history;
+    private final LongSupplier nowMs;
+    private final Coverage coverage;
+    private final List<Acknowledged> records = new ArrayList<>();
+    private final Map<Long, Transaction> transactions = new TreeMap<>();
+    private final Map<Slot, List<Acknowledged>> commits = new LinkedHashMap<>();
+    private final Set<String> groups = new TreeSet<>();
+
+    /** The groups that commit positions in the log; others commit counters. */
+    private final Set<String> consumingGroups = new HashSet<>();
+
+    /** A forced recovery lowers committed offsets to the ends of their partitions. */
+    private long recoveryMs = NEVER;
+
+    CutLedger(HistoryRecorder history, LongSupplier nowMs, Coverage coverage) {
+        this.history = history;
+        this.nowMs = nowMs;
+        this.coverage = coverage;
+    }
+
+    @Override
+    public synchronized long invoked(int process, Request request) {
+        switch (request) {
+            case Request.Send send
+            when send.transaction() != Request.NO_TRANSACTION ->
+                transaction(send.transaction()).sends.add(send);
+            case Request.SendOffsets(long number, String group, Map<String, Long> offsets) -> {
+                groups.add(group);
+                offsets.forEach(
+                        (partition, offset) -> transaction(number).offsets.put(new Slot(group, partition), offset));
+            }
+            case Request.Commit commit -> {
+                groups.add(commit.group());
+                if (!commit.member().isEmpty() || PositionCommitter.owns(commit.group())) {
+                    consumingGroups.add(commit.group());
+                }
+            }
+            default -> {}
+        }
+        return history.invoked(process, request);
+    }
+
+    @Override
+    public synchronized void succeeded(int process, long operation, Request request, Response response) {
+        long timeMs = nowMs.getAsLong();
+        switch (request) {
+            case Request.Send send
+            when response instanceof Response.Sent sent && sent.reached() == AckLevel.ALL ->
+                Arrays.stream(sent.offsets())
+                        .forEach(offset -> records.add(new Acknowledged(send.partition(), offset, timeMs)));
+            case Request.EndTransaction end when end.commit() -> transaction(end.transaction()).committedMs = timeMs;
+            case Request.Commit commit ->
+                commit.offsets()
+                        .forEach((partition, offset) -> commits.computeIfAbsent(
+                                        new Slot(commit.group(), partition), _ -> new ArrayList<>())
+                                .add(new Acknowledged(partition, offset, timeMs)));
+            default -> {}
+        }
+        history.succeeded(process, operation, request, response);
+    }
+
+    @Override
+    public void event(HistoryEvent event) {
+        if (event instanceof HistoryEvent.Fault fault && fault.name().equals(FaultKind.WIPE_TWO_DISKS.text())) {
+            onForcedRecovery();
+        }
+        history.event(event);
+    }
+
+    private synchronized void onForcedRecovery() {
+        recoveryMs = Math.min(recoveryMs, nowMs.getAsLong());
+    }
+
+    private Transaction transaction(long number) {
+        return transactions.computeIfAbsent(number, _ -> new Transaction());
+    }
+
+    synchronized List<String> groups() {
+        return List.copyOf(groups);
+    }
+
+    /**
+     * Describes the records and transactions that a restored topic lacks.
+     *
+     * @param topic all its partitions, by their original names
+     * @param beganMs a time before the backup began
+     */
+    synchronized List<String> wrongRecords(Map<String, PartitionContents> topic, long beganMs) {
+        List<String> wrong = new ArrayList<>();
+        for (Acknowledged record : records) {
+            PartitionContents partition = topic.get(record.partition());
+            if (partition != null
+                    && record.timeMs() < beganMs
+                    && !partition.all().containsKey(record.offset())) {
+                wrong.add(record.partition() + " lacks offset " + record.offset() + ", acknowledged before the backup");
+            }
+        }
+        Set<Long> visible = values(topic, true);
+        Set<Long> hidden = values(topic, false);
+        hidden.removeAll(visible);
+        transactions.forEach((number, transaction) -> {
+            if (transaction.sends.stream().noneMatch(send -> topic.containsKey(send.partition()))) {
+                return;
+            }
+            long shown = transaction.countIn(visible);
+            if (shown == transaction.values().count()) {
+                coverage.count(Coverage.Event.TRANSACTIONS_RESTORED);
+            } else if (shown > 0) {
+                wrong.add("transaction " + number + " is torn: " + shown + " of its records are committed");
+            } else if (transaction.committedMs < beganMs) {
+                wrong.add("transaction " + number + " is missing, although it committed before the backup");
+            } else if (transaction.committedMs != NEVER && transaction.countIn(hidden) > 0) {
+                coverage.count(Coverage.Event.TRANSACTIONS_CUT);
+            }
+            transaction.values().forEach(hidden::remove);
+        });
+        hidden.forEach(value -> wrong.add("record " + value + " is aborted, but belongs to no transaction"));
+        return wrong;
+    }
+
+    /** As {@link #wrongRecords}, for one group's restored offsets by partition. */
+    synchronized List<String> wrongOffsets(
+            Map<String, PartitionContents> topic, long beganMs, String group, Map<String, Long> offsets) {
+        Set<Long> visible = values(topic, true);
+        List<String> wrong = new ArrayList<>();
+        topic.forEach((partition, contents) -> {
+            Slot slot = new Slot(group, partition);
+            long lowest = highest(commits.getOrDefault(slot, List.of()), partition, beganMs);
+            long highest = consumingGroups.contains(group) ? contents.end() : Long.MAX_VALUE;
+            for (Transaction transaction : transactions.values()) {
+                Long offset = transaction.offsets.get(slot);
+                if (offset != null) {
+                    lowest = transaction.countIn(visible) > 0 ? Math.max(lowest, offset) : lowest;
+                    highest = lowest;
+                }
+            }
+            if (recoveryMs != NEVER) {
+                lowest = Math.min(lowest, highest(records, partition, recoveryMs) + 1);
+            }
+            long found = offsets.getOrDefault(partition, -1L);
+            if (found < lowest || found > highest) {
+                wrong.add(group + " has offset " + found + " for " + partition + ", not " + lowest + " to " + highest);
+            }
+        });
+        coverage.count(Coverage.Event.OFFSETS_RESTORED, offsets.size());
+        return wrong;
+    }
+
+    private static long highest(List<Acknowledged> all, String partition, long beforeMs) {
+        return all.stream()
+                .filter(each -> each.partition().equals(partition) && each.timeMs() < beforeMs)
+                .mapToLong(Acknowledged::offset)
+                .max()
+                .orElse(-1);
+    }
+
+    private static Set<Long> values(Map<String, PartitionContents> topic, boolean readCommitted) {
+        return topic.values().stream()
+                .flatMap(partition -> (readCommitted ? partition.committed() : partition.all()).values().stream())
+                .map(PartitionContents::valueOf)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+}

@@ -1,0 +1,100 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.client.TopicPartition;
+import dev.balsa.proto.v1.FetchOffsetsRequest;
+import dev.balsa.proto.v1.FetchedOffset;
+import dev.balsa.proto.v1.OffsetServiceGrpc;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads what a backup has restored, compares it with the original and the ledgers, and records the result.
+ *
+ * @param copy a client of the cluster that restored it
+ * @param original a client of the cluster that took it; may be the same
+ */
+public record RestoreCheck(BackupLoad load, String backupId, ScriptedClient copy, ScriptedClient original) {
+    /** Checks a topic that was restored under this name. */
+    public void topic(BackupLoad.Source source, String name, Runnable then) {
+        partitions(source, name, new TreeMap<>(), then);
+    }
+
+    /** Checks the main topic and the offsets of all groups. */
+    public void topicAndOffsets(Runnable then) {
+        Map<String, PartitionContents> read = new TreeMap<>();
+        partitions(
+                load.sources().getFirst(),
+                load.context().topic(),
+                read,
+                () -> offsets(load.ledger.groups(), read, then));
+    }
+
+    private void partitions(BackupLoad.Source source, String name, Map<String, PartitionContents> read, Runnable then) {
+        if (read.size() == source.topic().partitions().size()) {
+            if (source.equals(load.sources().getFirst())) {
+                load.report(backupId, name, load.ledger.wrongRecords(read, load.beganMs(backupId)));
+            }
+            then.run();
+            return;
+        }
+        TopicPartition from = source.topic().partition(read.size());
+        TopicPartition to = new TopicPartition(name, from.partition());
+        KeyLedger keys = load.keyLedgers.get(from.topic());
+        read(to, keys != null, null, restored -> {
+            copy.rest();
+            load.coverage.count(Coverage.Event.RECORDS_RESTORED, restored.all().size());
+            PartitionContents.read(original, from, restored.end(), expected -> {
+                original.rest();
+                List<String> wrong = new ArrayList<>(restored.differencesFrom(expected, source.isCompacted()));
+                if (keys != null) {
+                    wrong.addAll(keys.wrongKeys(
+                            KeyReader.reads(restored.committed().values()), load.beganMs(backupId), restored.end()));
+                }
+                load.report(backupId, to + " from " + from, wrong);
+                read.put(from.toString(), restored);
+                partitions(source, name, read, then);
+            });
+        });
+    }
+
+    /** @param untilStable for a compacted partition, whose cleaner may remove a tombstone between two fetches */
+    private void read(
+            TopicPartition partition,
+            boolean untilStable,
+            @Nullable PartitionContents previous,
+            Consumer<PartitionContents> then) {
+        PartitionContents.read(copy, partition, Long.MAX_VALUE, contents -> {
+            if (untilStable && !contents.equals(previous)) {
+                read(partition, true, contents, then);
+            } else {
+                then.accept(contents);
+            }
+        });
+    }
+
+    private void offsets(List<String> groups, Map<String, PartitionContents> topic, Runnable then) {
+        if (groups.isEmpty()) {
+            copy.rest();
+            then.run();
+            return;
+        }
+        String group = groups.getFirst();
+        FetchOffsetsRequest request = FetchOffsetsRequest.newBuilder()
+                .setGroup(group)
+                .setRequireStable(true)
+                .build();
+        copy.ask(OffsetServiceGrpc.getFetchOffsetsMethod(), request, response -> {
+            if (response.getOffsetsList().stream().noneMatch(FetchedOffset::hasError)) {
+                load.report(
+                        backupId,
+                        "offsets",
+                        load.ledger.wrongOffsets(topic, load.beganMs(backupId), group, RawOffsets.offsets(response)));
+                offsets(groups.subList(1, groups.size()), topic, then);
+            }
+        });
+    }
+}
