@@ -1,5 +1,6 @@
 package dev.balsa.system;
 
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import dev.balsa.broker.config.PortBlock;
 import java.io.IOException;
 import java.net.URI;
@@ -127,13 +128,16 @@ public final class S3Server implements AutoCloseable {
         return command;
     }
 
-    private void createBucket() {
-        try (S3Client s3 = S3Client.builder()
+/** Returns a new client, which the caller closes. */
+public S3Client client() { return S3Client.builder()
                 .endpointOverride(URI.create(endpoint()))
                 .forcePathStyle(true)
                 .region(Region.US_EAST_1)
                 .credentialsProvider(() -> AwsBasicCredentials.create(ACCESS_KEY, SECRET_KEY))
-                .build()) {
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED).build();}
+
+    private void createBucket() {
+        try (S3Client s3 = client()) {
             Awaitility.await()
                     .atMost(Duration.ofSeconds(90))
                     .failFast(() -> !process.isAlive())
