@@ -1,6 +1,5 @@
 package dev.balsa.system;
 
-import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import dev.balsa.broker.config.PortBlock;
 import java.io.IOException;
 import java.net.URI;
@@ -12,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.regions.Region;
@@ -128,13 +128,16 @@ public final class S3Server implements AutoCloseable {
         return command;
     }
 
-/** Returns a new client, which the caller closes. */
-public S3Client client() { return S3Client.builder()
+    /** Returns a new client, which the caller closes. */
+    public S3Client client() {
+        return S3Client.builder()
                 .endpointOverride(URI.create(endpoint()))
                 .forcePathStyle(true)
                 .region(Region.US_EAST_1)
                 .credentialsProvider(() -> AwsBasicCredentials.create(ACCESS_KEY, SECRET_KEY))
-                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED).build();}
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                .build();
+    }
 
     private void createBucket() {
         try (S3Client s3 = client()) {

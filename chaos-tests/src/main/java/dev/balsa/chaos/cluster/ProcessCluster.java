@@ -41,7 +41,7 @@ public final class ProcessCluster implements AutoCloseable {
     private final LocalPorts ports;
     private final List<String> configs;
     private final ExitHook cleanUp;
-private volatile Map<String, String> variables = Map.of();
+    private volatile Map<String, String> variables = Map.of();
     private volatile boolean isSecure;
     private volatile Supplier<List<String>> launcher = ProcessCluster::launcher;
     private volatile Duration commandTimeout = Duration.ofMinutes(2);
@@ -90,8 +90,11 @@ private volatile Map<String, String> variables = Map.of();
         return this;
     }
 
-/** Adds environment variables to later commands, and to the brokers that {@link #up} starts. */
-public ProcessCluster environment(Map<String, String> added) { variables = Map.copyOf(added); return this; }
+    /** Adds environment variables to later commands, and to the brokers that {@link #up} starts. */
+    public ProcessCluster environment(Map<String, String> added) {
+        variables = Map.copyOf(added);
+        return this;
+    }
 
     /** Sets the time that a command may take. The default is two minutes. */
     public ProcessCluster commandTimeout(Duration timeout) {
@@ -221,7 +224,7 @@ public ProcessCluster environment(Map<String, String> added) { variables = Map.c
         environment.put("BALSA_STATE", home.toString());
         environment.remove("BALSA_PROFILE");
         environment.remove("BALSA_BOOTSTRAP");
-environment.putAll(variables);
+        environment.putAll(variables);
         builder.redirectOutput(output.toFile()).redirectError(errors.toFile());
         try {
             Process process = builder.start();

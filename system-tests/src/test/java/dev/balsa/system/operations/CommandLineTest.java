@@ -74,6 +74,7 @@ class CommandLineTest {
                                     + ProcessCluster.NO_LEADER_BALANCING),
                     "bootstrap");
             profiles();
+            backupSchedule();
             records();
             positions();
             groupsAndTransactions();
@@ -148,6 +149,12 @@ class CommandLineTest {
         all("transaction list", "transaction describe x", "transaction abort x --yes");
     }
 
+    /** Runs before there is a topic, so that the schedule takes no backup. */
+    private void backupSchedule() {
+        contains(text("backup schedule --every 6h --keep 3"), "every 6h, keeping 3");
+        assertEquals("0", field(json("backup schedule --off"), "interval_ms"));
+    }
+
     private void backups() {
         String id = field(json("backup create"), "backup_id");
         all("backup list", "backup status --wait", "backup verify " + id);
@@ -155,8 +162,7 @@ class CommandLineTest {
         assertEquals(List.of("c0", "c1", "c2"), offsets("c --from earliest --until-end"));
         assertEquals("false", field(json("backup cancel-restore"), "cancelled"));
         contains(text("topic describe c"), "REMOTE SIZE");
-        contains(text("backup schedule --every 6h --keep 3"), "every 6h, keeping 3");
-        all("backup schedule --off", "backup status --wait", "topic delete c --yes");
+        json("topic delete c --yes");
         assertEquals(ExitCode.USAGE, run("backup delete " + id).exitCode());
         json("backup delete " + id + " --yes");
         assertEquals(ExitCode.NOT_FOUND, run("backup verify " + id).exitCode());
