@@ -282,7 +282,7 @@ class RestoreTest {
         TieredTopic source = new TieredTopic(single, store, "tiered")
                 .create(Map.of("retention.ms", "-1", "local.retention.bytes", "0"));
         source.fillTo(3);
-        source.awaitLocalStart(1);
+        source.awaitLocalStart(2);
         String backup = backUp(single);
         String own = new ObjectKeys(original.clusterId()).topics();
         assertEquals(

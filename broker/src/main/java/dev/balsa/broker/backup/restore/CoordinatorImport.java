@@ -15,6 +15,7 @@ import dev.balsa.proto.internal.v1.GroupOffsetRow;
 import dev.balsa.proto.internal.v1.ImportRowsResponse;
 import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.raft.RaftGroupId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -24,6 +25,9 @@ import java.util.function.Function;
 
 /** Sends the offsets and transactional ids of a backup to this cluster's coordinators, one object at a time. */
 record CoordinatorImport(RestoreDependencies dependencies, RunningJob job, RestoreTasks tasks, RestorePlan plan) {
+    /** A call is repeated as a whole, so it must fit into the queues of a busy coordinator. */
+    private static final int ROWS_PER_CALL = 500;
+
     CompletableFuture<Void> run() {
         job.phase("restoring offsets and transactional ids");
         return importAll(plan.groups(), dependencies.groupTopic())
@@ -45,7 +49,8 @@ record CoordinatorImport(RestoreDependencies dependencies, RunningJob job, Resto
                             .thenCompose(parts -> tasks.forEach(
                                     List.copyOf(parts.entrySet()),
                                     RestoreTasks.PARALLELISM,
-                                    part -> send(part.getKey(), part.getValue().build()))));
+                                    part -> sendInSlices(
+                                            part.getKey(), part.getValue().build()))));
         });
     }
 
@@ -64,6 +69,15 @@ record CoordinatorImport(RestoreDependencies dependencies, RunningJob job, Resto
         }
         rows.getTransactionalIdsList().forEach(id -> partOf.apply(id.getName()).addTransactionalIds(id));
         return parts;
+    }
+
+    private CompletableFuture<Void> sendInSlices(RaftGroupId coordinator, CoordinatorRows rows) {
+        List<CoordinatorRows.Builder> slices = new ArrayList<>();
+        RestoreTasks.batches(rows.getOffsetsList(), _ -> 1, ROWS_PER_CALL)
+                .forEach(offsets -> slices.add(CoordinatorRows.newBuilder().addAllOffsets(offsets)));
+        RestoreTasks.batches(rows.getTransactionalIdsList(), _ -> 1, ROWS_PER_CALL)
+                .forEach(ids -> slices.add(CoordinatorRows.newBuilder().addAllTransactionalIds(ids)));
+        return tasks.forEach(slices, 1, slice -> send(coordinator, slice.build()));
     }
 
     private CompletableFuture<ImportRowsResponse> send(RaftGroupId coordinator, CoordinatorRows rows) {
