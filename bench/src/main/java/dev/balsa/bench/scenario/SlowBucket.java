@@ -3,7 +3,9 @@ package dev.balsa.bench.scenario;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.balsa.bench.runner.Machine;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -66,9 +68,8 @@ final class SlowBucket implements AutoCloseable {
                 list(exchange);
             } else if (method.equals("PUT")) {
                 Path upload = Files.createTempFile(directory, "object", "");
-                try (var out = Files.newOutputStream(upload)) {
-                    uploadedBytes.add(exchange.getRequestBody().transferTo(out));
-                }
+                receive(exchange.getRequestBody(), upload);
+                uploadedBytes.add(Files.size(upload));
                 objects.put(key, upload);
                 exchange.sendResponseHeaders(200, -1);
             } else if (method.equals("HEAD")) {
@@ -84,6 +85,24 @@ final class SlowBucket implements AutoCloseable {
             } else {
                 get(exchange, file);
             }
+        }
+    }
+
+    /** Without TLS, the SDK sends signed chunks: {@code SIZE;chunk-signature=...}, the bytes, and a line break each. */
+    private static void receive(InputStream in, Path file) throws IOException {
+        DataInputStream body = new DataInputStream(in);
+        try (var out = Files.newOutputStream(file)) {
+            byte[] chunk;
+            do {
+                StringBuilder header = new StringBuilder();
+                for (int next = body.readByte(); next != '\n'; next = body.readByte()) {
+                    header.append((char) next);
+                }
+                chunk = new byte[Integer.parseInt(header, 0, header.indexOf(";"), 16)];
+                body.readFully(chunk);
+                out.write(chunk);
+                body.readFully(new byte[2]);
+            } while (chunk.length > 0);
         }
     }
 
