@@ -1,5 +1,7 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.config.BrokerConfig;
@@ -26,11 +28,19 @@ public record BackupDependencies(
         MonotonicClock clock,
         ClusterClock clusterClock,
         Supplier<UUID> ids) {
-    String clusterId() {
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+String clusterId() {
         return objects.keys().clusterId();
     }
 
-    /** On the monotonic clock. */
+    /** Reads the metadata linearizably, which fails on a deposed controller. Completes on the control thread. */
+CompletableFuture<MetadataImage> readImage() { return thread.adopt(controller.read(clock.nanos() + TIMEOUT_NANOS)); }
+
+/** Completes on the control thread. */
+CompletableFuture<Void> submit(ControllerCommand command) { return thread.adopt(controller.submit(command, clock.nanos() + TIMEOUT_NANOS)).thenAccept(_ -> {}); }
+
+/** On the monotonic clock. */
     long millisSince(long startNanos) {
         return TimeUnit.NANOSECONDS.toMillis(clock.nanos() - startNanos);
     }

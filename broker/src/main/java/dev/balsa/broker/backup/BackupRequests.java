@@ -52,8 +52,8 @@ public final class BackupRequests implements BackupApi.Operations {
         BackupJob job = BackupChanges.newJob(broker, request.getRequestId());
         ControllerCommand command = new ControllerCommand.ChangeBackups(
                 image -> BackupChanges.start(image, job, /* isScheduled= */ false, request.getFull()));
-        // The listing shows that the store works.
-        return start(context, job, _ -> catalog.keys().thenApply(_ -> command));
+        // The check also shows that the store works.
+        return start(context, job, _ -> new StoreOwnership(broker).requireOwner().thenApply(_ -> command));
     }
 
     @Override
@@ -160,7 +160,7 @@ public final class BackupRequests implements BackupApi.Operations {
     private CompletableFuture<CommandResult> commitDeletion(RequestContext context, String backupId) {
         return catalog.locate(backupId)
                 .thenCompose(key -> key.equals(broker.objects().keys().manifest(backupId))
-                        ? catalog.listOwn()
+                        ? new StoreOwnership(broker).requireMayDelete().thenCompose(_ -> catalog.listOwn())
                         : Futures.failed(Failures.invalid("backup " + backupId
                                 + " belongs to another cluster; delete it there. If that cluster is gone, remove" + " "
                                 + key

@@ -1,5 +1,6 @@
 package dev.balsa.broker.backup;
 
+import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.controller.ControllerCommand;
@@ -35,7 +36,7 @@ public final class GarbageCollector {
     private static final long MIN_RETRY_MS = 1_000;
     private static final int MAX_REMOVED_TOMBSTONES = 1_000;
     private static final int FAILURES_BEFORE_REPORT = 3;
-    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long MIN_CLAIM_INTERVAL_MS = 10_000;
 
     /** Asks any broker, including this one, about its replicas. Non-blocking. */
     public interface LogStarts {
@@ -43,10 +44,10 @@ public final class GarbageCollector {
     }
 
     /** Changes when there may be new garbage, apart from that of retention. */
-    private record Trigger(int term, long backupRevision, long tombstones) {}
+    private record Trigger(int term, long backupRevision, long tombstones, long takeover, int fences) {}
 
     /** Records that a running backup may have captured before their deletion. Later backups cannot have them. */
-    private record Deferred(DeletedRecords records, String backupId, long metadataVersion) {}
+    private record Deferred(DeletedRecords records, String backupId) {}
 
     private final BackupDependencies broker;
     private final LogStarts logStarts;
@@ -57,7 +58,7 @@ public final class GarbageCollector {
     private @Nullable Deferred deferred;
     private long countedVersion = -1;
     private long tombstones;
-    private long dueNanos;
+    private long dueNanos; private long claimDueNanos; private boolean hasTieredTopics;
     private int failures;
     private boolean isRunning;
     private volatile String failure = "";
@@ -89,23 +90,37 @@ public final class GarbageCollector {
             return;
         }
         if (countedVersion != image.version()) {
-            countedVersion = image.version();
+            countedVersion = image.version(); hasTieredTopics = image.hasTieredTopics();
             tombstones = image.tieredTopics().stream()
                     .filter(id -> image.topic(id) == null)
                     .count();
         }
-        var trigger = new Trigger(term, image.backups().revision(), tombstones);
+        if (!hasTieredTopics && !hasBackups(image)) { failure = ""; return; }
+var trigger = new Trigger(term, image.backups().revision(), tombstones, StoreOwnership.takeover(image), image.fenced().size());
         if (!trigger.equals(handled) || broker.clock().nanos() - dueNanos >= 0) {
-            handled = trigger;
+            if (handled == null || handled.term() != term || handled.takeover() != trigger.takeover() || handled.fences() != trigger.fences()) {
+// During a probation, an original that is still running renews its claim first.
+claimDueNanos = broker.clock().nanos() + (StoreOwnership.isOnProbation(image) ? 2 * claimIntervalNanos() : 0); }
+handled = trigger;
             isRunning = true;
             var _ = broker.thread()
-                    .start(() -> CompletableFuture.allOf(collectBackups(image), collectTiered(image)))
+                    .start(this::runPass)
                     .whenCompleteAsync((_, thrown) -> onPassEnded(thrown), broker.thread());
         }
     }
 
-    private CompletableFuture<Void> collectBackups(MetadataImage image) {
-        if (image.backups().jobs().isEmpty() && image.backups().deleted().isEmpty()) {
+    /** Continues if the claim cannot be written, since a full store depends on deletions. */
+private CompletableFuture<Void> runPass() {
+var ownership = new StoreOwnership(broker);
+CompletableFuture<Void> claimed = broker.clock().nanos() - claimDueNanos < 0 ? CompletableFuture.completedFuture(null) : ownership.renew().thenRun(() -> claimDueNanos = broker.clock().nanos() + claimIntervalNanos());
+return claimed.handle((_, _) -> ownership).thenCompose(StoreOwnership::requireMayDelete).thenCompose(image -> CompletableFuture.allOf(collectBackups(image), collectTiered(image), claimed)); }
+
+private long claimIntervalNanos() { return TimeUnit.MILLISECONDS.toNanos(Math.max(MIN_CLAIM_INTERVAL_MS, broker.config().get(BrokerKeys.OBJECT_STORE_GC_INTERVAL_MS))); }
+
+private static boolean hasBackups(MetadataImage image) { BackupState state = image.backups(); return !state.jobs().isEmpty() || !state.deleted().isEmpty() || state.latest().isPresent(); }
+
+private CompletableFuture<Void> collectBackups(MetadataImage image) {
+        if (!hasBackups(image)) {
             return CompletableFuture.completedFuture(null);
         }
         // A delayed upload can bring back the manifest of a backup that has no data left.
@@ -118,7 +133,7 @@ public final class GarbageCollector {
             return collectDeleted(image);
         }
         return BackupChanges.isBeingTaken(image.backups(), earlier.backupId())
-                        || image.version() < earlier.metadataVersion()
+                        
                 ? CompletableFuture.completedFuture(null)
                 : sweep(earlier.records()).thenCompose(_ -> collectDeleted(image));
     }
@@ -129,14 +144,14 @@ public final class GarbageCollector {
                 .adopt(DeletedRecords.collect(image, logStarts))
                 .thenCompose(records -> records.isEmpty()
                         ? CompletableFuture.completedFuture(null)
-                        : tiered.readImage().thenCompose(after -> sweepOrDefer(records, after)));
+                        : broker.readImage().thenCompose(after -> sweepOrDefer(records, after)));
     }
 
     private CompletableFuture<Void> sweepOrDefer(DeletedRecords records, MetadataImage after) {
         deferred = after.backups()
                 .running()
                 .filter(job -> !job.hasRestore())
-                .map(job -> new Deferred(records, job.getJob().getBackupId(), after.version()))
+                .map(job -> new Deferred(records, job.getJob().getBackupId()))
                 .orElse(null);
         return deferred == null ? sweep(records) : CompletableFuture.completedFuture(null);
     }
@@ -163,10 +178,7 @@ public final class GarbageCollector {
                 .toList();
         return expired.isEmpty()
                 ? CompletableFuture.completedFuture(null)
-                : broker.thread()
-                        .adopt(broker.controller()
-                                .submit(new ControllerCommand.RemoveTombstones(expired), nowNanos + TIMEOUT_NANOS))
-                        .thenAccept(_ -> {});
+                : broker.submit(new ControllerCommand.RemoveTombstones(expired));
     }
 
     private void onPassEnded(@Nullable Throwable thrown) {
@@ -189,6 +201,8 @@ public final class GarbageCollector {
                 }
             }
         }
-        dueNanos = broker.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(delayMs);
+        long delayNanos = TimeUnit.MILLISECONDS.toNanos(delayMs);
+long untilClaimNanos = claimDueNanos - broker.clock().nanos();
+dueNanos = broker.clock().nanos() + (untilClaimNanos > 0 ? Math.min(delayNanos, untilClaimNanos) : delayNanos);
     }
 }

@@ -43,7 +43,7 @@ final class ObjectSweep {
     /** Leaves half of the pool's threads to requests. */
     private static final int CONCURRENT_CALLS = 2;
 
-    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    
 
     private final BackupDependencies broker;
     private final ObjectKeys keys;
@@ -72,10 +72,7 @@ final class ObjectSweep {
         return list("", new TreeSet<>(), basis, isCandidate);
     }
 
-    /** Reads the metadata linearizably, which fails on a deposed controller. */
-    CompletableFuture<MetadataImage> readImage() {
-        return broker.thread().adopt(broker.controller().read(broker.clock().nanos() + TIMEOUT_NANOS));
-    }
+    
 
     private CompletableFuture<Void> list(
             String token, Set<String> batch, MetadataImage basis, Predicate<String> isCandidate) {
@@ -98,13 +95,13 @@ final class ObjectSweep {
         if (batch.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        return readImage().thenCompose(image -> {
+        return new StoreOwnership(broker).requireMayDelete().thenCompose(image -> {
             image.backups()
                     .running()
                     .map(job -> keys.backupData(job.getJob().getBackupId()))
                     .ifPresent(running -> batch.removeIf(key -> key.startsWith(running)));
             return readManifests(image.backups())
-                    .thenCompose(contents -> readImage().thenCompose(after -> {
+                    .thenCompose(contents -> broker.readImage().thenCompose(after -> {
                         // A listing is not atomic: it could miss both a new backup and its deleted parent.
                         boolean isCurrent =
                                 after.backups().revision() == image.backups().revision()

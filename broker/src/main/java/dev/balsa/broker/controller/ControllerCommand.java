@@ -1,5 +1,6 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.metadata.StoreClaim;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.BrokerRegistration;
@@ -79,7 +80,10 @@ public sealed interface ControllerCommand {
 
     record DeleteTopic(String name) implements ControllerCommand {}
 
-    /** Forgets deleted topics that have no tiered objects left. */
+    /** Has no effect unless the claim is newer than the current one. */
+record ClaimStore(StoreClaim claim) implements ControllerCommand {}
+
+/** Forgets deleted topics that have no tiered objects left. */
     record RemoveTombstones(List<UUID> topicIds) implements ControllerCommand {}
 
     record AllocateProducerIds(int brokerId) implements ControllerCommand {}

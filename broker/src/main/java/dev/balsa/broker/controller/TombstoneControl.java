@@ -1,5 +1,7 @@
 package dev.balsa.broker.controller;
 
+import java.util.Map;
+import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
@@ -19,34 +21,36 @@ final class TombstoneControl {
 
     private TombstoneControl() {}
 
-    /** Adds a record for each tiered topic that the decision deletes, or whose options it replaces. */
+    /** Adds a record for each tiered topic that the decision affects, unless it has one. */
     static CommandDecision track(MetadataImage image, CommandDecision decision) {
         if (image.featureLevel() < FeatureLevel.OBJECT_STORAGE) {
             return decision;
         }
         List<MetadataRecord> records = new ArrayList<>(decision.records());
         for (MetadataRecord record : decision.records()) {
-            TopicImage topic = switch (record) {
-                case MetadataRecord.TopicDeleted deleted -> image.topic(deleted.topicId());
-                case MetadataRecord.TopicConfigured configured -> image.topic(configured.topicId());
-                default -> null;
-            };
-            if (topic == null || !topic.isTiered() || image.tieredTopics().contains(topic.id())) {
-                continue;
-            }
+UUID id = switch (record) {
+case MetadataRecord.TopicCreated created when isTiered(created.configs()) -> created.topicId();
+case MetadataRecord.TopicConfigured(UUID topicId, var configs) when isTiered(configs) || wasTiered(image, topicId) -> topicId;
+case MetadataRecord.TopicDeleted(UUID topicId) when wasTiered(image, topicId) -> topicId;
+default -> null; };
+if (id == null || image.tieredTopics().contains(id)) { continue; }
             if (image.tieredTopics().size() < image.topics().size() + MAX_TOMBSTONES) {
-                records.add(new MetadataRecord.TieredTopicChanged(topic.id(), false));
+                records.add(new MetadataRecord.TieredTopicChanged(id, false));
             } else {
                 LOG.warn(
-                        "Too many deleted topics still have objects; once topic {} and its backups are deleted, remove topics/{}/ from the object store",
-                        topic.name(),
-                        topic.id());
+                        "Too many deleted topics still have objects; remove topics/{}/ from the object store once that topic and its backups are deleted",
+                        id);
             }
         }
         return new CommandDecision(records, decision.result());
     }
 
-    static CommandDecision remove(List<UUID> topicIds) {
+    private static boolean isTiered(Map<String, String> configs) { return Boolean.parseBoolean(configs.get(TopicOption.REMOTE_STORAGE_ENABLE.key())); }
+
+/** The option may date from a feature level at which it had no effect. */
+private static boolean wasTiered(MetadataImage image, UUID topicId) { TopicImage topic = image.topic(topicId); return topic != null && topic.isTiered(); }
+
+static CommandDecision remove(List<UUID> topicIds) {
         return new CommandDecision(
                 topicIds.stream()
                         .<MetadataRecord>map(id -> new MetadataRecord.TieredTopicChanged(id, true))

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param fenced data directories that a recovery declared lost
  * @param membership the operator's goals
  * @param backups backup and restore jobs
- * @param tieredTopics the ids of topics that may have tiered objects even without {@code remote.storage.enable}. An id
- *     without a topic is a tombstone, unless a restore is running.
+ * @param tieredTopics the ids of topics that may have tiered objects. An id without a topic is a tombstone,
+ *     unless a restore is running.
  * @param security users, ACLs and quotas
  * @param dynamicConfigs the run-time options of the brokers and groups that have any
  */
@@ -47,7 +47,7 @@ public record MetadataImage(
         SortedSet<ReplicaId> fenced,
         ClusterMembership membership,
         BackupState backups,
-        NavigableSet<UUID> tieredTopics,
+        NavigableSet<UUID> tieredTopics, StoreClaim storeClaim,
         SecurityImage security,
         NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> dynamicConfigs) {
     /** Ids start at 1: group 0 is the metadata group, and producer id 0 would match an unset field. */
@@ -64,7 +64,7 @@ public record MetadataImage(
             Collections.emptySortedSet(),
             ClusterMembership.INITIAL,
             BackupState.INITIAL,
-            Collections.emptyNavigableSet(),
+            Collections.emptyNavigableSet(), StoreClaim.NONE,
             SecurityImage.EMPTY,
             Collections.emptyNavigableMap());
 
@@ -90,7 +90,10 @@ public record MetadataImage(
         return own == null ? configs(ConfigScope.CLUSTER).get(name) : own;
     }
 
-    /** Returns the groups that have options, ordered by name. */
+    /** Whether the object store may have tiered objects, also of deleted topics. */
+public boolean hasTieredTopics() { return !tieredTopics.isEmpty() || topics.values().stream().anyMatch(TopicImage::isTiered); }
+
+/** Returns the groups that have options, ordered by name. */
     public List<String> configuredGroups() {
         return dynamicConfigs.keySet().stream()
                 .filter(scope -> scope.type() == ConfigScope.Type.GROUP)

@@ -62,6 +62,7 @@ record BackupLayer(
                 context.clusterClock(),
                 context.dependencies().ids());
         var logStarts = new LogStartService(context.identity(), machines.replicas, control.peerChannels);
+var collector = new GarbageCollector(dependencies, logStarts); control.collectorFailure = collector::failure;
         var agent = new RestoreAgent(
                 metadata,
                 machines.replicas,
@@ -80,7 +81,7 @@ record BackupLayer(
                 participant,
                 jobs,
                 new BackupScheduler(dependencies),
-                new GarbageCollector(dependencies, logStarts));
+                collector);
     }
 
     private static Restores restorer(

@@ -77,6 +77,9 @@ final class ControlPlane {
     final CallerVerification callers;
     private final GrpcPeerTransport transport;
 
+/** The garbage collector is assembled later. */
+volatile Supplier<String> collectorFailure = () -> "";
+
     /** @param registration first called by {@link BrokerSession#tick}, once the listeners are bound */
     ControlPlane(
             BrokerContext context,
@@ -197,7 +200,7 @@ final class ControlPlane {
                 metadata,
                 machines.replicas,
                 context.settings().config(),
-                context.clusterClock());
+                context.clusterClock(), () -> collectorFailure.get());
         var sources = new BrokerInspector.Sources(
                 storage.self(),
                 metadata,

@@ -60,9 +60,10 @@ public record BrokerReport(
      * @param failure why it cannot use the store; empty if it can, or if the cluster does not need the store
      * @param corruptReplicas the replicas whose reads have met a missing or corrupt object
      * @param corruptObject the message of the first of them; empty if there is none
+     * @param collectorFailure why the active controller cannot delete unneeded objects; otherwise empty
      */
-    public record Store(String failure, int corruptReplicas, String corruptObject, boolean isBackupOverdue) {
-        public static final Store NORMAL = new Store("", 0, "", false);
+    public record Store(String failure, int corruptReplicas, String corruptObject, boolean isBackupOverdue, String collectorFailure) {
+        public static final Store NORMAL = new Store("", 0, "", false, "");
     }
 
     /**

@@ -82,7 +82,7 @@ public record ClusterHealth(
         OBJECT_CORRUPT,
         UPLOAD_LAG,
         BACKUP_FAILED,
-        BACKUP_OVERDUE,
+        BACKUP_OVERDUE, OBJECTS_NOT_DELETED,
         RESTORE_RUNNING
     }
 

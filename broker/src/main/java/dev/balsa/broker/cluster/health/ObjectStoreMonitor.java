@@ -1,5 +1,6 @@
 package dev.balsa.broker.cluster.health;
 
+import java.util.function.Supplier;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -16,12 +17,12 @@ import java.util.Optional;
 
 /** Observes this broker's use of the object store, without sending requests to it. Thread-safe. */
 public record ObjectStoreMonitor(
-        ObjectStorage objects, MetadataSource metadata, Replicas replicas, BrokerConfig config, ClusterClock clock) {
+        ObjectStorage objects, MetadataSource metadata, Replicas replicas, BrokerConfig config, ClusterClock clock, Supplier<String> collectorFailure) {
     public BrokerReport.Store report() {
         MetadataImage image = metadata.image();
         long intervalMs = BackupSchedule.of(image, config).intervalMs();
-        boolean isNeeded = intervalMs > 0
-                || hasTieredTopics(image)
+        boolean isNeeded = intervalMs > 0 || !collectorFailure.get().isEmpty()
+                || image.hasTieredTopics()
                 || image.backups().running().isPresent();
         if (!isNeeded) {
             return BrokerReport.Store.NORMAL;
@@ -36,7 +37,7 @@ public record ObjectStoreMonitor(
                         : objects.stats().failure(),
                 corrupt.size(),
                 corrupt.isEmpty() ? "" : corrupt.getFirst(),
-                backups().isOverdue(intervalMs, clock.now().estimateMs()));
+                backups().isOverdue(intervalMs, clock.now().estimateMs()), collectorFailure.get());
     }
 
     public BackupHealth backups() {
@@ -58,7 +59,7 @@ public record ObjectStoreMonitor(
 
     /** Returns the status of the partitions that this broker leads; nothing if no topic is tiered. */
     public List<TieringStatus> leaders() {
-        return !hasTieredTopics(metadata.image())
+        return !metadata.image().hasTieredTopics()
                 ? List.of()
                 : replicas.all().stream()
                         .filter(replica -> replica.view().leads())
