@@ -30,6 +30,11 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>balsa-test-support</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>balsa-client</artifactId>
       <scope>test</scope>
     </dependency>

@@ -135,7 +135,7 @@ public final class FakeLog extends FakeLogMaintenance {
         return stored.stream()
                 .filter(entry -> entry.kind() == EntryKind.DATA
                         && EntryFrame.maxTimestampMs(entry) >= timestampMs
-                        && EntryFrame.nextOffset(entry) > fromOffset)
+                        && EntryFrame.nextOffset(entry) > Math.max(fromOffset, startOffset))
                 .mapToLong(EntryFrame::baseOffset)
                 .findFirst()
                 .orElse(-1);

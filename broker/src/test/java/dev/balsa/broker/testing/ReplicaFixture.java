@@ -1,5 +1,6 @@
 package dev.balsa.broker.testing;
 
+import dev.balsa.broker.partition.fetch.RemoteCache;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -41,8 +42,7 @@ public final class ReplicaFixture {
     public static final long TIMEOUT_MS = 1_000;
     public static final ProducePolicy DEFAULT_POLICY = Batches.POLICY;
 
-    public final ManualClock clock = new ManualClock();
-    public final TestRetention retention = new TestRetention();
+    public final ManualClock clock = new ManualClock(); public final SimulatedObjects remote = new SimulatedObjects(clock); public final TestRetention retention = new TestRetention();
     public final FakeHost host = new FakeHost();
     public final FakeRegistrar coordinator = new FakeRegistrar();
     public final MemoryProducerStates states;
@@ -108,7 +108,7 @@ public final class ReplicaFixture {
                 new ReadPools(coldReads::add, read -> {
                     backlogReads++;
                     coldReads.add(read);
-                }),
+                }, new RemoteCache(remote, 1 << 30, clock, remote::schedule)),
                 group -> new NoReassignment(),
                 group -> policy,
                 retention.dependencies(clock),
