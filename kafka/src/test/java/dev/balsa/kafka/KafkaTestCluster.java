@@ -37,10 +37,14 @@ public final class KafkaTestCluster implements AutoCloseable {
 
     /** Starts the brokers and waits until they are ready. In an option, <code>{id}</code> stands for the broker id. */
     public KafkaTestCluster(Path directory, int size, Map<String, String> overrides)
-            throws IOException, ConfigException { this(new LocalBrokers(directory, size, size), size, overrides); }
+            throws IOException, ConfigException {
+        this(new LocalBrokers(directory, size, size), size, overrides);
+    }
 
-/** Starts brokers that the caller has configured. */
-public KafkaTestCluster(LocalBrokers configured, int size, Map<String, String> overrides) throws IOException, ConfigException { brokers = configured
+    /** Starts brokers that the caller has configured. */
+    public KafkaTestCluster(LocalBrokers configured, int size, Map<String, String> overrides)
+            throws IOException, ConfigException {
+        brokers = configured
                 .option("offsets.topic.num.partitions", "1")
                 .option("transaction.state.log.num.partitions", "1");
         this.size = size;

@@ -81,7 +81,12 @@ record BackupCatalog(BackupDependencies broker) {
     /** The deletion must be committed in the metadata log. */
     CompletableFuture<String> remove(String backupId) {
         String key = broker.objects().keys().manifest(backupId);
-        return new StoreOwnership(broker).requireMayDelete().thenCompose(_ -> broker.store(ObjectStorage.Pool.CONTROL, store -> { store.delete(key); return key; }));
+        return new StoreOwnership(broker)
+                .requireMayDelete()
+                .thenCompose(_ -> broker.store(ObjectStorage.Pool.CONTROL, store -> {
+                    store.delete(key);
+                    return key;
+                }));
     }
 
     /** @throws ObjectStoreException the given one, if it says nothing about the object */

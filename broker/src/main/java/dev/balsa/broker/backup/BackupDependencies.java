@@ -1,11 +1,11 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.controller.ControllerCommand;
-import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.controller.Controller;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.objectstore.ObjectStoreFailures;
@@ -30,17 +30,22 @@ public record BackupDependencies(
         Supplier<UUID> ids) {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-String clusterId() {
+    String clusterId() {
         return objects.keys().clusterId();
     }
 
     /** Reads the metadata linearizably, which fails on a deposed controller. Completes on the control thread. */
-CompletableFuture<MetadataImage> readImage() { return thread.adopt(controller.read(clock.nanos() + TIMEOUT_NANOS)); }
+    CompletableFuture<MetadataImage> readImage() {
+        return thread.adopt(controller.read(clock.nanos() + TIMEOUT_NANOS));
+    }
 
-/** Completes on the control thread. */
-CompletableFuture<Void> submit(ControllerCommand command) { return thread.adopt(controller.submit(command, clock.nanos() + TIMEOUT_NANOS)).thenAccept(_ -> {}); }
+    /** Completes on the control thread. */
+    CompletableFuture<Void> submit(ControllerCommand command) {
+        return thread.adopt(controller.submit(command, clock.nanos() + TIMEOUT_NANOS))
+                .thenAccept(_ -> {});
+    }
 
-/** On the monotonic clock. */
+    /** On the monotonic clock. */
     long millisSince(long startNanos) {
         return TimeUnit.NANOSECONDS.toMillis(clock.nanos() - startNanos);
     }

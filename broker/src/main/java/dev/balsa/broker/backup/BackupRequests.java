@@ -53,7 +53,8 @@ public final class BackupRequests implements BackupApi.Operations {
         ControllerCommand command = new ControllerCommand.ChangeBackups(
                 image -> BackupChanges.start(image, job, /* isScheduled= */ false, request.getFull()));
         // The check also shows that the store works.
-        return start(context, job, _ -> new StoreOwnership(broker).requireOwner().thenApply(_ -> command));
+        return start(
+                context, job, _ -> new StoreOwnership(broker).requireOwner().thenApply(_ -> command));
     }
 
     @Override

@@ -61,12 +61,16 @@ final class BackupRunner implements JobRunner {
             return abandon("no progress for " + RunningJob.MAX_STALL.toMinutes() + " minutes: "
                     + job.status().getError());
         }
-        return new StoreOwnership(broker).requireOwner().thenCompose(_ -> catalog.listOwn()).thenCompose(this::resume).whenComplete((_, thrown) -> {
-            boolean isPermanent = Futures.cause(thrown) instanceof FailureException e
-                    && (e.failure().reason() == ErrorReason.OBJECT_CORRUPT
-                            || e.failure().reason() == ErrorReason.OBJECT_STORE_NOT_CONFIGURED);
-            permanentFailures = isPermanent ? permanentFailures + 1 : 0;
-        });
+        return new StoreOwnership(broker)
+                .requireOwner()
+                .thenCompose(_ -> catalog.listOwn())
+                .thenCompose(this::resume)
+                .whenComplete((_, thrown) -> {
+                    boolean isPermanent = Futures.cause(thrown) instanceof FailureException e
+                            && (e.failure().reason() == ErrorReason.OBJECT_CORRUPT
+                                    || e.failure().reason() == ErrorReason.OBJECT_STORE_NOT_CONFIGURED);
+                    permanentFailures = isPermanent ? permanentFailures + 1 : 0;
+                });
     }
 
     @Override

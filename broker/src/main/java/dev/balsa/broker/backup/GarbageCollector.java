@@ -1,10 +1,10 @@
 package dev.balsa.broker.backup;
 
-import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
@@ -58,7 +58,9 @@ public final class GarbageCollector {
     private @Nullable Deferred deferred;
     private long countedVersion = -1;
     private long tombstones;
-    private long dueNanos; private long claimDueNanos; private boolean hasTieredTopics;
+    private long dueNanos;
+    private long claimDueNanos;
+    private boolean hasTieredTopics;
     private int failures;
     private boolean isRunning;
     private volatile String failure = "";
@@ -90,18 +92,32 @@ public final class GarbageCollector {
             return;
         }
         if (countedVersion != image.version()) {
-            countedVersion = image.version(); hasTieredTopics = image.hasTieredTopics();
+            countedVersion = image.version();
+            hasTieredTopics = image.hasTieredTopics();
             tombstones = image.tieredTopics().stream()
                     .filter(id -> image.topic(id) == null)
                     .count();
         }
-        if (!hasTieredTopics && !hasBackups(image)) { failure = ""; return; }
-var trigger = new Trigger(term, image.backups().revision(), tombstones, StoreOwnership.takeover(image), image.fenced().size());
+        if (!hasTieredTopics && !hasBackups(image)) {
+            failure = "";
+            return;
+        }
+        var trigger = new Trigger(
+                term,
+                image.backups().revision(),
+                tombstones,
+                StoreOwnership.takeover(image),
+                image.fenced().size());
         if (!trigger.equals(handled) || broker.clock().nanos() - dueNanos >= 0) {
-            if (handled == null || handled.term() != term || handled.takeover() != trigger.takeover() || handled.fences() != trigger.fences()) {
-// During a probation, an original that is still running renews its claim first.
-claimDueNanos = broker.clock().nanos() + (StoreOwnership.isOnProbation(image) ? 2 * claimIntervalNanos() : 0); }
-handled = trigger;
+            if (handled == null
+                    || handled.term() != term
+                    || handled.takeover() != trigger.takeover()
+                    || handled.fences() != trigger.fences()) {
+                // During a probation, an original that is still running renews its claim first.
+                claimDueNanos =
+                        broker.clock().nanos() + (StoreOwnership.isOnProbation(image) ? 2 * claimIntervalNanos() : 0);
+            }
+            handled = trigger;
             isRunning = true;
             var _ = broker.thread()
                     .start(this::runPass)
@@ -110,16 +126,29 @@ handled = trigger;
     }
 
     /** Continues if the claim cannot be written, since a full store depends on deletions. */
-private CompletableFuture<Void> runPass() {
-var ownership = new StoreOwnership(broker);
-CompletableFuture<Void> claimed = broker.clock().nanos() - claimDueNanos < 0 ? CompletableFuture.completedFuture(null) : ownership.renew().thenRun(() -> claimDueNanos = broker.clock().nanos() + claimIntervalNanos());
-return claimed.handle((_, _) -> ownership).thenCompose(StoreOwnership::requireMayDelete).thenCompose(image -> CompletableFuture.allOf(collectBackups(image), collectTiered(image), claimed)); }
+    private CompletableFuture<Void> runPass() {
+        var ownership = new StoreOwnership(broker);
+        CompletableFuture<Void> claimed = broker.clock().nanos() - claimDueNanos < 0
+                ? CompletableFuture.completedFuture(null)
+                : ownership.renew().thenRun(() -> claimDueNanos = broker.clock().nanos() + claimIntervalNanos());
+        return claimed.handle((_, _) -> ownership)
+                .thenCompose(StoreOwnership::requireMayDelete)
+                .thenCompose(image -> CompletableFuture.allOf(collectBackups(image), collectTiered(image), claimed));
+    }
 
-private long claimIntervalNanos() { return TimeUnit.MILLISECONDS.toNanos(Math.max(MIN_CLAIM_INTERVAL_MS, broker.config().get(BrokerKeys.OBJECT_STORE_GC_INTERVAL_MS))); }
+    private long claimIntervalNanos() {
+        return TimeUnit.MILLISECONDS.toNanos(
+                Math.max(MIN_CLAIM_INTERVAL_MS, broker.config().get(BrokerKeys.OBJECT_STORE_GC_INTERVAL_MS)));
+    }
 
-private static boolean hasBackups(MetadataImage image) { BackupState state = image.backups(); return !state.jobs().isEmpty() || !state.deleted().isEmpty() || state.latest().isPresent(); }
+    private static boolean hasBackups(MetadataImage image) {
+        BackupState state = image.backups();
+        return !state.jobs().isEmpty()
+                || !state.deleted().isEmpty()
+                || state.latest().isPresent();
+    }
 
-private CompletableFuture<Void> collectBackups(MetadataImage image) {
+    private CompletableFuture<Void> collectBackups(MetadataImage image) {
         if (!hasBackups(image)) {
             return CompletableFuture.completedFuture(null);
         }
@@ -133,7 +162,6 @@ private CompletableFuture<Void> collectBackups(MetadataImage image) {
             return collectDeleted(image);
         }
         return BackupChanges.isBeingTaken(image.backups(), earlier.backupId())
-                        
                 ? CompletableFuture.completedFuture(null)
                 : sweep(earlier.records()).thenCompose(_ -> collectDeleted(image));
     }
@@ -202,7 +230,7 @@ private CompletableFuture<Void> collectBackups(MetadataImage image) {
             }
         }
         long delayNanos = TimeUnit.MILLISECONDS.toNanos(delayMs);
-long untilClaimNanos = claimDueNanos - broker.clock().nanos();
-dueNanos = broker.clock().nanos() + (untilClaimNanos > 0 ? Math.min(delayNanos, untilClaimNanos) : delayNanos);
+        long untilClaimNanos = claimDueNanos - broker.clock().nanos();
+        dueNanos = broker.clock().nanos() + (untilClaimNanos > 0 ? Math.min(delayNanos, untilClaimNanos) : delayNanos);
     }
 }

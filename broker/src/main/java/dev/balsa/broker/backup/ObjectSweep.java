@@ -22,7 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -42,8 +41,6 @@ final class ObjectSweep {
 
     /** Leaves half of the pool's threads to requests. */
     private static final int CONCURRENT_CALLS = 2;
-
-    
 
     private final BackupDependencies broker;
     private final ObjectKeys keys;
@@ -71,8 +68,6 @@ final class ObjectSweep {
         needed = new HashSet<>();
         return list("", new TreeSet<>(), basis, isCandidate);
     }
-
-    
 
     private CompletableFuture<Void> list(
             String token, Set<String> batch, MetadataImage basis, Predicate<String> isCandidate) {

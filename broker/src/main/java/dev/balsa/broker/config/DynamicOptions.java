@@ -20,9 +20,13 @@ public final class DynamicOptions {
             "7",
             "Number of scheduled backups to keep. A lower value affects existing backups only if it is set at run time.");
 
-    public static final OptionDefinition STORE_TAKEOVER = new OptionDefinition("object.store.takeover", ValueType.number(0, 1L << 50), "0", "Takes the cluster's objects over from a stopped copy of the cluster whose last claim has at most this number.");
+    public static final OptionDefinition STORE_TAKEOVER = new OptionDefinition(
+            "object.store.takeover",
+            ValueType.number(0, 1L << 50),
+            "0",
+            "Takes the cluster's objects over from a stopped copy of the cluster whose last claim has at most this number.");
 
-/** The defaults of topic options, which the configuration file may set too. */
+    /** The defaults of topic options, which the configuration file may set too. */
     static final List<OptionDefinition> TOPIC_DEFAULTS = Stream.of(TopicOption.values())
             .filter(option -> !option.brokerKey().isEmpty())
             .map(DynamicOptions::topicDefault)
@@ -40,7 +44,8 @@ public final class DynamicOptions {
                     TOPIC_DEFAULTS,
                     List.of(
                             BACKUP_INTERVAL_MS,
-                            BACKUP_KEEP, STORE_TAKEOVER,
+                            BACKUP_KEEP,
+                            STORE_TAKEOVER,
                             throttle(LEADER_THROTTLE),
                             throttle(FOLLOWER_THROTTLE),
                             groupDefault(GroupOptions.SESSION_TIMEOUT_MS),

@@ -1,6 +1,5 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.metadata.StoreClaim;
 import dev.balsa.broker.controller.ControllerCommand.AddPartitions;
 import dev.balsa.broker.controller.ControllerCommand.AllocateProducerIds;
 import dev.balsa.broker.controller.ControllerCommand.AlterTopic;
@@ -30,6 +29,7 @@ import dev.balsa.broker.metadata.MetadataRecord.ProducerIdsAllocated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicCreated;
 import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.StoreClaim;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
@@ -112,8 +112,13 @@ final class CommandEvaluator {
                                 alter.validateOnly()));
             case ControllerCommand.AlterConfigs alter -> ConfigControl.decide(image, alter);
             case ControllerCommand.RemoveTombstones remove -> TombstoneControl.remove(remove.topicIds());
-            case ControllerCommand.ClaimStore(StoreClaim claim) -> new CommandDecision(claim.sequence() > image.storeClaim().sequence() ? List.of(new MetadataRecord.StoreClaimed(claim)) : List.of(), new CommandResult.ClusterChanged());
-case DeleteTopic delete -> deleteTopic(image, delete.name());
+            case ControllerCommand.ClaimStore(StoreClaim claim) ->
+                new CommandDecision(
+                        claim.sequence() > image.storeClaim().sequence()
+                                ? List.of(new MetadataRecord.StoreClaimed(claim))
+                                : List.of(),
+                        new CommandResult.ClusterChanged());
+            case DeleteTopic delete -> deleteTopic(image, delete.name());
             case AllocateProducerIds allocate -> allocateProducerIds(image, allocate.brokerId());
             case ReassignPartition reassign -> reassignments.reassign(image, reassign);
             case ControllerCommand.CancelReassignment cancel -> ReassignmentControl.cancel(image, cancel);

@@ -1,12 +1,12 @@
 package dev.balsa.broker.controller;
 
-import dev.balsa.broker.metadata.StoreClaim;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.StoreClaim;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import java.util.List;
@@ -81,9 +81,9 @@ public sealed interface ControllerCommand {
     record DeleteTopic(String name) implements ControllerCommand {}
 
     /** Has no effect unless the claim is newer than the current one. */
-record ClaimStore(StoreClaim claim) implements ControllerCommand {}
+    record ClaimStore(StoreClaim claim) implements ControllerCommand {}
 
-/** Forgets deleted topics that have no tiered objects left. */
+    /** Forgets deleted topics that have no tiered objects left. */
     record RemoveTombstones(List<UUID> topicIds) implements ControllerCommand {}
 
     record AllocateProducerIds(int brokerId) implements ControllerCommand {}

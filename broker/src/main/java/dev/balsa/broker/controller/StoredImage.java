@@ -60,7 +60,8 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     private static final int FEATURE_LEVEL = 1;
     private static final int FENCED = 2;
     private static final int MEMBERSHIP = 3;
-    private static final int BACKUPS = 4; private static final int STORE_CLAIM = 5;
+    private static final int BACKUPS = 4;
+    private static final int STORE_CLAIM = 5;
 
     /** Key prefix of replica tasks. */
     private static final byte TASKS = 1;
@@ -107,8 +108,12 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                     StateKeys.row(GROUP, CLUSTER, MEMBERSHIP),
                     MetadataRecordCodec.encode(new MetadataRecord.MembershipChanged(after.membership())));
         }
-        if (!before.storeClaim().equals(after.storeClaim())) { rows.write(StateKeys.row(GROUP, CLUSTER, STORE_CLAIM), MetadataRecordCodec.encode(new MetadataRecord.StoreClaimed(after.storeClaim()))); }
-if (!before.tieredTopics().equals(after.tieredTopics())) {
+        if (!before.storeClaim().equals(after.storeClaim())) {
+            rows.write(
+                    StateKeys.row(GROUP, CLUSTER, STORE_CLAIM),
+                    MetadataRecordCodec.encode(new MetadataRecord.StoreClaimed(after.storeClaim())));
+        }
+        if (!before.tieredTopics().equals(after.tieredTopics())) {
             before.tieredTopics().stream()
                     .filter(id -> !after.tieredTopics().contains(id))
                     .forEach(id -> rows.write(StateKeys.row(GROUP, TIERED_TOPICS, id), null));
@@ -252,7 +257,8 @@ if (!before.tieredTopics().equals(after.tieredTopics())) {
                 cluster.fenced(),
                 cluster.membership(),
                 cluster.backups(),
-                cluster.tieredTopics(), cluster.storeClaim(),
+                cluster.tieredTopics(),
+                cluster.storeClaim(),
                 cluster.security(),
                 cluster.dynamicConfigs());
     }

@@ -1,6 +1,5 @@
 package dev.balsa.broker.controller;
 
-import java.util.Map;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -8,6 +7,7 @@ import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,12 +28,16 @@ final class TombstoneControl {
         }
         List<MetadataRecord> records = new ArrayList<>(decision.records());
         for (MetadataRecord record : decision.records()) {
-UUID id = switch (record) {
-case MetadataRecord.TopicCreated created when isTiered(created.configs()) -> created.topicId();
-case MetadataRecord.TopicConfigured(UUID topicId, var configs) when isTiered(configs) || wasTiered(image, topicId) -> topicId;
-case MetadataRecord.TopicDeleted(UUID topicId) when wasTiered(image, topicId) -> topicId;
-default -> null; };
-if (id == null || image.tieredTopics().contains(id)) { continue; }
+            UUID id = switch (record) {
+                case MetadataRecord.TopicCreated created when isTiered(created.configs()) -> created.topicId();
+                case MetadataRecord.TopicConfigured(UUID topicId, var configs)
+                when isTiered(configs) || wasTiered(image, topicId) -> topicId;
+                case MetadataRecord.TopicDeleted(UUID topicId) when wasTiered(image, topicId) -> topicId;
+                default -> null;
+            };
+            if (id == null || image.tieredTopics().contains(id)) {
+                continue;
+            }
             if (image.tieredTopics().size() < image.topics().size() + MAX_TOMBSTONES) {
                 records.add(new MetadataRecord.TieredTopicChanged(id, false));
             } else {
@@ -45,12 +49,17 @@ if (id == null || image.tieredTopics().contains(id)) { continue; }
         return new CommandDecision(records, decision.result());
     }
 
-    private static boolean isTiered(Map<String, String> configs) { return Boolean.parseBoolean(configs.get(TopicOption.REMOTE_STORAGE_ENABLE.key())); }
+    private static boolean isTiered(Map<String, String> configs) {
+        return Boolean.parseBoolean(configs.get(TopicOption.REMOTE_STORAGE_ENABLE.key()));
+    }
 
-/** The option may date from a feature level at which it had no effect. */
-private static boolean wasTiered(MetadataImage image, UUID topicId) { TopicImage topic = image.topic(topicId); return topic != null && topic.isTiered(); }
+    /** The option may date from a feature level at which it had no effect. */
+    private static boolean wasTiered(MetadataImage image, UUID topicId) {
+        TopicImage topic = image.topic(topicId);
+        return topic != null && topic.isTiered();
+    }
 
-static CommandDecision remove(List<UUID> topicIds) {
+    static CommandDecision remove(List<UUID> topicIds) {
         return new CommandDecision(
                 topicIds.stream()
                         .<MetadataRecord>map(id -> new MetadataRecord.TieredTopicChanged(id, true))

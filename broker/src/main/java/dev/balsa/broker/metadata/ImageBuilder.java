@@ -50,7 +50,8 @@ public final class ImageBuilder {
     private int featureLevel;
     private SortedSet<ReplicaId> fenced;
     private ClusterMembership membership;
-    private BackupState backups; private StoreClaim storeClaim;
+    private BackupState backups;
+    private StoreClaim storeClaim;
     private NavigableSet<UUID> tieredTopics;
     private SecurityImage security;
     private NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> configs;
@@ -70,7 +71,8 @@ public final class ImageBuilder {
         this.featureLevel = base.featureLevel();
         this.fenced = base.fenced();
         this.membership = base.membership();
-        this.backups = base.backups(); this.storeClaim = base.storeClaim();
+        this.backups = base.backups();
+        this.storeClaim = base.storeClaim();
         this.tieredTopics = base.tieredTopics();
         this.security = base.security();
         this.configs = base.dynamicConfigs();
@@ -107,7 +109,8 @@ public final class ImageBuilder {
             case MetadataRecord.RestoreFinished finished -> applyRestoreFinished(finished.topicId());
             case MetadataRecord.MembershipChanged changed -> membership = changed.membership();
             case MetadataRecord.BackupsChanged changed -> backups = changed.state();
-            case MetadataRecord.TieredTopicChanged changed -> applyTiered(changed); case MetadataRecord.StoreClaimed claimed -> storeClaim = claimed.claim();
+            case MetadataRecord.TieredTopicChanged changed -> applyTiered(changed);
+            case MetadataRecord.StoreClaimed claimed -> storeClaim = claimed.claim();
             case MetadataRecord.BrokerUnregistered gone -> applyUnregistration(gone.brokerId());
             case MetadataRecord.ReplicationFactorChanged changed -> applyReplicationFactor(changed);
             case MetadataRecord.SecurityChanged changed -> applySecurity(changed);
@@ -133,7 +136,8 @@ public final class ImageBuilder {
                 fenced,
                 membership,
                 backups,
-                tieredTopics, storeClaim,
+                tieredTopics,
+                storeClaim,
                 security,
                 configs);
     }

@@ -47,7 +47,8 @@ public record MetadataImage(
         SortedSet<ReplicaId> fenced,
         ClusterMembership membership,
         BackupState backups,
-        NavigableSet<UUID> tieredTopics, StoreClaim storeClaim,
+        NavigableSet<UUID> tieredTopics,
+        StoreClaim storeClaim,
         SecurityImage security,
         NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> dynamicConfigs) {
     /** Ids start at 1: group 0 is the metadata group, and producer id 0 would match an unset field. */
@@ -64,7 +65,8 @@ public record MetadataImage(
             Collections.emptySortedSet(),
             ClusterMembership.INITIAL,
             BackupState.INITIAL,
-            Collections.emptyNavigableSet(), StoreClaim.NONE,
+            Collections.emptyNavigableSet(),
+            StoreClaim.NONE,
             SecurityImage.EMPTY,
             Collections.emptyNavigableMap());
 
@@ -91,9 +93,11 @@ public record MetadataImage(
     }
 
     /** Whether the object store may have tiered objects, also of deleted topics. */
-public boolean hasTieredTopics() { return !tieredTopics.isEmpty() || topics.values().stream().anyMatch(TopicImage::isTiered); }
+    public boolean hasTieredTopics() {
+        return !tieredTopics.isEmpty() || topics.values().stream().anyMatch(TopicImage::isTiered);
+    }
 
-/** Returns the groups that have options, ordered by name. */
+    /** Returns the groups that have options, ordered by name. */
     public List<String> configuredGroups() {
         return dynamicConfigs.keySet().stream()
                 .filter(scope -> scope.type() == ConfigScope.Type.GROUP)

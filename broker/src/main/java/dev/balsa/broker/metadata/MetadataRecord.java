@@ -125,10 +125,14 @@ public sealed interface MetadataRecord {
     }
 
     /** Replaces the claim to the cluster's objects. */
-record StoreClaimed(StoreClaim claim) implements MetadataRecord {
-@Override public int featureLevel() { return FeatureLevel.OBJECT_STORAGE; } }
+    record StoreClaimed(StoreClaim claim) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.OBJECT_STORAGE;
+        }
+    }
 
-/** Removes a broker that has no replicas. */
+    /** Removes a broker that has no replicas. */
     record BrokerUnregistered(int brokerId) implements MetadataRecord {}
 
     /** Sets the replication factor for a topic's future partitions. Reassignments change the existing ones. */

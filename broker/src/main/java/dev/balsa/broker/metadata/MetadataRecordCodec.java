@@ -90,8 +90,12 @@ public final class MetadataRecordCodec {
                                 message.getTieredTopicChanged().getTopicIdHigh(),
                                 message.getTieredTopicChanged().getTopicIdLow()),
                         message.getTieredTopicChanged().getRemoved());
-            case STORE_CLAIMED -> new MetadataRecord.StoreClaimed(new StoreClaim(message.getStoreClaimed().getSequence(), message.getStoreClaimed().getToken(), message.getStoreClaimed().getFencedDirectories()));
-case BROKER_UNREGISTERED ->
+            case STORE_CLAIMED ->
+                new MetadataRecord.StoreClaimed(new StoreClaim(
+                        message.getStoreClaimed().getSequence(),
+                        message.getStoreClaimed().getToken(),
+                        message.getStoreClaimed().getFencedDirectories()));
+            case BROKER_UNREGISTERED ->
                 new MetadataRecord.BrokerUnregistered(
                         message.getBrokerUnregistered().getBrokerId());
             case REPLICATION_FACTOR_CHANGED ->
@@ -169,8 +173,13 @@ case BROKER_UNREGISTERED ->
                         .setTopicIdHigh(changed.topicId().getMostSignificantBits())
                         .setTopicIdLow(changed.topicId().getLeastSignificantBits())
                         .setRemoved(changed.isRemoved());
-            case MetadataRecord.StoreClaimed(StoreClaim claim) -> message.setVersion(8).getStoreClaimedBuilder().setSequence(claim.sequence()).setToken(claim.token()).setFencedDirectories(claim.fencedDirectories());
-case MetadataRecord.BrokerUnregistered gone ->
+            case MetadataRecord.StoreClaimed(StoreClaim claim) ->
+                message.setVersion(8)
+                        .getStoreClaimedBuilder()
+                        .setSequence(claim.sequence())
+                        .setToken(claim.token())
+                        .setFencedDirectories(claim.fencedDirectories());
+            case MetadataRecord.BrokerUnregistered gone ->
                 message.setVersion(4).getBrokerUnregisteredBuilder().setBrokerId(gone.brokerId());
             case MetadataRecord.ReplicationFactorChanged changed ->
                 message.setVersion(4)

@@ -6,5 +6,5 @@ package dev.balsa.broker.metadata;
  * @param fencedDirectories the size of {@link MetadataImage#fenced} at that time
  */
 public record StoreClaim(long sequence, long token, int fencedDirectories) {
-public static final StoreClaim NONE = new StoreClaim(0, 0, 0);
+    public static final StoreClaim NONE = new StoreClaim(0, 0, 0);
 }

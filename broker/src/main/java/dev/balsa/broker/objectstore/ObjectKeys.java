@@ -46,8 +46,10 @@ public record ObjectKeys(String clusterId) {
         return backupData() + backupId + "/";
     }
 
-/** The prefix of the empty objects by which a cluster notices copies of itself. */
-public String claims() { return markers() + "claims/"; }
+    /** The prefix of the empty objects by which a cluster notices copies of itself. */
+    public String claims() {
+        return markers() + "claims/";
+    }
 
     /** The prefix of the objects by which {@link SharedObjectStorage} recognizes the store. */
     public String markers() {

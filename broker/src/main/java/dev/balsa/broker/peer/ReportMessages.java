@@ -37,7 +37,8 @@ final class ReportMessages {
                 .setStoreFailure(report.store().failure())
                 .setStoreCorruptReplicas(report.store().corruptReplicas())
                 .setStoreCorruptObject(report.store().corruptObject())
-                .setCollectorFailure(report.store().collectorFailure()).setBackupOverdue(report.store().isBackupOverdue())
+                .setCollectorFailure(report.store().collectorFailure())
+                .setBackupOverdue(report.store().isBackupOverdue())
                 .setSlowness(report.conditions().slowness());
         report.conditions().diskFullInMs().ifPresent(wire::setDiskFullInMs);
         report.conditions().certificateRemainingMs().ifPresent(wire::setCertificateRemainingMs);
@@ -117,7 +118,8 @@ final class ReportMessages {
                         wire.getStoreFailure(),
                         wire.getStoreCorruptReplicas(),
                         wire.getStoreCorruptObject(),
-                        wire.getBackupOverdue(), wire.getCollectorFailure()),
+                        wire.getBackupOverdue(),
+                        wire.getCollectorFailure()),
                 replicas);
     }
 

@@ -62,7 +62,8 @@ record BackupLayer(
                 context.clusterClock(),
                 context.dependencies().ids());
         var logStarts = new LogStartService(context.identity(), machines.replicas, control.peerChannels);
-var collector = new GarbageCollector(dependencies, logStarts); control.collectorFailure = collector::failure;
+        var collector = new GarbageCollector(dependencies, logStarts);
+        control.collectorFailure = collector::failure;
         var agent = new RestoreAgent(
                 metadata,
                 machines.replicas,

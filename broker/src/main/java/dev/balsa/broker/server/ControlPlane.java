@@ -77,8 +77,8 @@ final class ControlPlane {
     final CallerVerification callers;
     private final GrpcPeerTransport transport;
 
-/** The garbage collector is assembled later. */
-volatile Supplier<String> collectorFailure = () -> "";
+    /** The garbage collector is assembled later. */
+    volatile Supplier<String> collectorFailure = () -> "";
 
     /** @param registration first called by {@link BrokerSession#tick}, once the listeners are bound */
     ControlPlane(
@@ -200,7 +200,8 @@ volatile Supplier<String> collectorFailure = () -> "";
                 metadata,
                 machines.replicas,
                 context.settings().config(),
-                context.clusterClock(), () -> collectorFailure.get());
+                context.clusterClock(),
+                () -> collectorFailure.get());
         var sources = new BrokerInspector.Sources(
                 storage.self(),
                 metadata,

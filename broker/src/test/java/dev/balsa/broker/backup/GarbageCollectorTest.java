@@ -1,211 +1,400 @@
 package dev.balsa.broker.backup;
 
-import java.util.ArrayList;
-import dev.balsa.proto.internal.v1.BackupContents;
-import dev.balsa.proto.v1.BackupJob;
-import dev.balsa.proto.v1.BackupJobState;
-import dev.balsa.proto.internal.v1.BackupManifest;
-import dev.balsa.broker.metadata.BackupState;
-import org.junit.jupiter.api.BeforeEach;
-import dev.balsa.broker.controller.CommandReply;
-import dev.balsa.broker.controller.CommandResult;
-import dev.balsa.proto.internal.v1.CommittedLogStart;
-import java.util.concurrent.CompletableFuture;
-import dev.balsa.broker.config.ConfigReader;
-import dev.balsa.broker.metadata.ConfigScope;
-import dev.balsa.broker.controller.Controller;
-import dev.balsa.broker.controller.ControllerCommand;
-import dev.balsa.broker.metadata.FeatureLevel;
-import java.io.IOException;
-import dev.balsa.broker.metadata.ImageBuilder;
-import java.util.stream.IntStream;
-import java.util.List;
-import dev.balsa.broker.metadata.LogCut;
-import dev.balsa.broker.testing.ManualClock;
-import java.util.Map;
-import dev.balsa.testing.MemoryObjectStore;
-import dev.balsa.broker.metadata.MetadataImage;
-import dev.balsa.broker.metadata.MetadataRecord;
-import dev.balsa.broker.objectstore.ObjectKeys;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.balsa.proto.internal.v1.PartitionBackup;
-import dev.balsa.broker.metadata.PartitionImage;
-import dev.balsa.raft.RaftGroupId;
-import dev.balsa.log.RemoteSegment;
-import dev.balsa.raft.ReplicaId;
-import dev.balsa.proto.v1.RestoreBackupRequest;
-import dev.balsa.log.SegmentExtent;
-import java.util.Set;
-import dev.balsa.broker.testing.SimulatedObjects;
-import dev.balsa.broker.metadata.StoreClaim;
-import dev.balsa.proto.internal.v1.StoredBackupJob;
-import dev.balsa.proto.internal.v1.StoredObject;
-import dev.balsa.broker.objectstore.StoredObjects;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import java.util.TreeMap;
-import java.util.UUID;
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.config.ConfigReader;
+import dev.balsa.broker.controller.CommandReply;
+import dev.balsa.broker.controller.CommandResult;
+import dev.balsa.broker.controller.Controller;
+import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.metadata.BackupState;
+import dev.balsa.broker.metadata.ConfigScope;
+import dev.balsa.broker.metadata.FeatureLevel;
+import dev.balsa.broker.metadata.ImageBuilder;
+import dev.balsa.broker.metadata.LogCut;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.StoreClaim;
+import dev.balsa.broker.objectstore.ObjectKeys;
+import dev.balsa.broker.objectstore.StoredObjects;
+import dev.balsa.broker.testing.ManualClock;
+import dev.balsa.broker.testing.SimulatedObjects;
+import dev.balsa.log.RemoteSegment;
+import dev.balsa.log.SegmentExtent;
+import dev.balsa.proto.internal.v1.BackupContents;
+import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.CommittedLogStart;
+import dev.balsa.proto.internal.v1.PartitionBackup;
+import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.internal.v1.StoredObject;
+import dev.balsa.proto.v1.BackupJob;
+import dev.balsa.proto.v1.BackupJobState;
+import dev.balsa.proto.v1.RestoreBackupRequest;
+import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.ReplicaId;
+import dev.balsa.testing.MemoryObjectStore;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 class GarbageCollectorTest {
-private static final UUID TOPIC = new UUID(1, 1);
-private static final RaftGroupId GROUP = new RaftGroupId(1);
-private static final List<ReplicaId> REPLICAS = Stream.of(1, 2, 3).map(id -> new ReplicaId(id, new UUID(7, id))).toList();
-private static final long INTERVAL_MS = 300_000;
+    private static final UUID TOPIC = new UUID(1, 1);
+    private static final RaftGroupId GROUP = new RaftGroupId(1);
+    private static final List<ReplicaId> REPLICAS =
+            Stream.of(1, 2, 3).map(id -> new ReplicaId(id, new UUID(7, id))).toList();
+    private static final long INTERVAL_MS = 300_000;
 
-private final ManualClock clock = new ManualClock();
-private final SimulatedObjects objects = new SimulatedObjects(clock);
-private final MemoryObjectStore store = objects.store;
-private final ObjectKeys keys = objects.keys();
-private final Cluster cluster = new Cluster(MetadataImage.EMPTY);
-private long nextToken;
+    private final ManualClock clock = new ManualClock();
+    private final SimulatedObjects objects = new SimulatedObjects(clock);
+    private final MemoryObjectStore store = objects.store;
+    private final ObjectKeys keys = objects.keys();
+    private final Cluster cluster = new Cluster(MetadataImage.EMPTY);
+    private long nextToken;
 
-/** An active controller, and three brokers in term 1. */
-private final class Cluster implements Controller {
-private final GarbageCollector collector;
-private MetadataImage image;
-private List<Integer> logStarts = List.of(0, 0, 0);
+    /** An active controller, and three brokers in term 1. */
+    private final class Cluster implements Controller {
+        private final GarbageCollector collector;
+        private MetadataImage image;
+        private List<Integer> logStarts = List.of(0, 0, 0);
 
-@SuppressWarnings("NullAway")
-Cluster(MetadataImage initial) { image = initial;
-var broker = new BackupDependencies(this, () -> image, /* leaders= */ null, /* peers= */ null, objects, assertDoesNotThrow(new ConfigReader()::read), objects::schedule, clock, clock, () -> new UUID(0, ++nextToken));
-collector = new GarbageCollector(broker, (id, _) -> CompletableFuture.completedFuture(List.of(CommittedLogStart.newBuilder().setGroupId(GROUP.value()).setTerm(1).setOffset(logStarts.get(id - 1)).build()))); }
+        @SuppressWarnings("NullAway")
+        Cluster(MetadataImage initial) {
+            image = initial;
+            var broker = new BackupDependencies(
+                    this,
+                    () -> image,
+                    /* leaders= */ null,
+                    /* peers= */ null,
+                    objects,
+                    assertDoesNotThrow(new ConfigReader()::read),
+                    objects::schedule,
+                    clock,
+                    clock,
+                    () -> new UUID(0, ++nextToken));
+            collector = new GarbageCollector(
+                    broker,
+                    (id, _) -> CompletableFuture.completedFuture(List.of(CommittedLogStart.newBuilder()
+                            .setGroupId(GROUP.value())
+                            .setTerm(1)
+                            .setOffset(logStarts.get(id - 1))
+                            .build())));
+        }
 
-void commit(MetadataRecord... records) { image = new ImageBuilder(image).version(image.version() + 1).applyAll(List.of(records)).image(); }
+        void commit(MetadataRecord... records) {
+            image = new ImageBuilder(image)
+                    .version(image.version() + 1)
+                    .applyAll(List.of(records))
+                    .image();
+        }
 
-void change(BackupState state) { commit(new MetadataRecord.BackupsChanged(state)); }
+        void change(BackupState state) {
+            commit(new MetadataRecord.BackupsChanged(state));
+        }
 
-void runAfter(long ms) { clock.advanceMs(ms); for (int i = 0; i < 2_000; i++) { collector.tick(); objects.step(); } }
+        void runAfter(long ms) {
+            clock.advanceMs(ms);
+            for (int i = 0; i < 2_000; i++) {
+                collector.tick();
+                objects.step();
+            }
+        }
 
-@Override public CompletableFuture<CommandReply> submit(ControllerCommand command, long deadlineNanos) {
-switch (command) {
-case ControllerCommand.ClaimStore(StoreClaim claim) -> commit(new MetadataRecord.StoreClaimed(claim));
-case ControllerCommand.RemoveTombstones(List<UUID> ids) -> ids.forEach(id -> commit(new MetadataRecord.TieredTopicChanged(id, true)));
-default -> throw new AssertionError(command); }
-return CompletableFuture.completedFuture(new CommandReply(new CommandResult.ClusterChanged(), image.version())); }
+        @Override
+        public CompletableFuture<CommandReply> submit(ControllerCommand command, long deadlineNanos) {
+            switch (command) {
+                case ControllerCommand.ClaimStore(StoreClaim claim) -> commit(new MetadataRecord.StoreClaimed(claim));
+                case ControllerCommand.RemoveTombstones(List<UUID> ids) ->
+                    ids.forEach(id -> commit(new MetadataRecord.TieredTopicChanged(id, true)));
+                default -> throw new AssertionError(command);
+            }
+            return CompletableFuture.completedFuture(
+                    new CommandReply(new CommandResult.ClusterChanged(), image.version()));
+        }
 
-@Override public CompletableFuture<MetadataImage> read(long deadlineNanos) { return CompletableFuture.completedFuture(image); }
+        @Override
+        public CompletableFuture<MetadataImage> read(long deadlineNanos) {
+            return CompletableFuture.completedFuture(image);
+        }
 
-@Override public int leadingTerm() { return 1; }
-}
+        @Override
+        public int leadingTerm() {
+            return 1;
+        }
+    }
 
-@BeforeEach void createTopic() throws IOException {
-cluster.commit(new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST), new MetadataRecord.TopicCreated("events", TOPIC, 3, new TreeMap<>()), new MetadataRecord.PartitionCreated(TOPIC, new PartitionImage(0, GROUP, REPLICAS)), new MetadataRecord.TieredTopicChanged(TOPIC, false));
-for (int offset = 0; offset < 30; offset += 10) { put(segment(TOPIC, offset)); } }
+    @BeforeEach
+    void createTopic() throws IOException {
+        cluster.commit(
+                new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST),
+                new MetadataRecord.TopicCreated("events", TOPIC, 3, new TreeMap<>()),
+                new MetadataRecord.PartitionCreated(TOPIC, new PartitionImage(0, GROUP, REPLICAS)),
+                new MetadataRecord.TieredTopicChanged(TOPIC, false));
+        for (int offset = 0; offset < 30; offset += 10) {
+            put(segment(TOPIC, offset));
+        }
+    }
 
-@Test void deletesWholeSegmentsBelowTheLogStartOfAMajority() {
-cluster.logStarts = List.of(30, 19, 0); cluster.runAfter(0); assertSegments(10, 20); }
+    @Test
+    void deletesWholeSegmentsBelowTheLogStartOfAMajority() {
+        cluster.logStarts = List.of(30, 19, 0);
+        cluster.runAfter(0);
+        assertSegments(10, 20);
+    }
 
-@Test void ignoresReplicasFromBeforeAForcedRecovery() {
-cluster.commit(new MetadataRecord.PartitionCut(GROUP, new LogCut(2, 5)));
-cluster.logStarts = List.of(30, 30, 30); cluster.runAfter(0); assertSegments(0, 10, 20); }
+    @Test
+    void ignoresReplicasFromBeforeAForcedRecovery() {
+        cluster.commit(new MetadataRecord.PartitionCut(GROUP, new LogCut(2, 5)));
+        cluster.logStarts = List.of(30, 30, 30);
+        cluster.runAfter(0);
+        assertSegments(0, 10, 20);
+    }
 
-@Test void waitsOnlyForTheBackupThatWasRunning() throws IOException {
-start(job("a")); cluster.logStarts = List.of(20, 20, 20); cluster.runAfter(0); assertSegments(0, 10, 20);
+    @Test
+    void waitsOnlyForTheBackupThatWasRunning() throws IOException {
+        start(job("a"));
+        cluster.logStarts = List.of(20, 20, 20);
+        cluster.runAfter(0);
+        assertSegments(0, 10, 20);
 
-complete("a", segment(TOPIC, 10)); start(job("b")); cluster.logStarts = List.of(30, 30, 30); cluster.runAfter(0); assertSegments(10, 20);
+        complete("a", segment(TOPIC, 10));
+        start(job("b"));
+        cluster.logStarts = List.of(30, 30, 30);
+        cluster.runAfter(0);
+        assertSegments(10, 20);
 
-complete("b"); delete("a"); cluster.runAfter(0); assertSegments(); }
+        complete("b");
+        delete("a");
+        cluster.runAfter(0);
+        assertSegments();
+    }
 
-@Test void keepsSharedAndRunningBackupDataAndRemovesLateManifests() throws IOException {
-start(job("a")); complete("a", data("a/own"), data("a/shared"));
-start(job("b")); put(data("b/abandoned")); complete("b", data("a/shared"));
-delete("a"); start(job("c")); put(data("c/uploading")); cluster.runAfter(0);
-assertEquals(Stream.of("a/shared", "b/contents", "b/partition", "c/uploading").map(this::data).toList(), stored(keys.backupData()));
+    @Test
+    void keepsSharedAndRunningBackupDataAndRemovesLateManifests() throws IOException {
+        start(job("a"));
+        complete("a", data("a/own"), data("a/shared"));
+        start(job("b"));
+        put(data("b/abandoned"));
+        complete("b", data("a/shared"));
+        delete("a");
+        start(job("c"));
+        put(data("c/uploading"));
+        cluster.runAfter(0);
+        assertEquals(
+                Stream.of("a/shared", "b/contents", "b/partition", "c/uploading")
+                        .map(this::data)
+                        .toList(),
+                stored(keys.backupData()));
 
-put(keys.manifest("a"));
-List<String> reads = new ArrayList<>();
-store.setFaults(call -> { if (call.operation() == MemoryObjectStore.Operation.GET) { reads.add(call.key()); } return MemoryObjectStore.Outcome.SUCCEED; });
-cluster.runAfter(INTERVAL_MS);
-assertEquals(List.of(keys.manifest("b")), stored(ObjectKeys.MANIFESTS));
-assertEquals(Set.of(keys.manifest("b")), Set.copyOf(reads), "an idle pass reads no contents"); }
+        put(keys.manifest("a"));
+        List<String> reads = new ArrayList<>();
+        store.setFaults(call -> {
+            if (call.operation() == MemoryObjectStore.Operation.GET) {
+                reads.add(call.key());
+            }
+            return MemoryObjectStore.Outcome.SUCCEED;
+        });
+        cluster.runAfter(INTERVAL_MS);
+        assertEquals(List.of(keys.manifest("b")), stored(ObjectKeys.MANIFESTS));
+        assertEquals(Set.of(keys.manifest("b")), Set.copyOf(reads), "an idle pass reads no contents");
+    }
 
-@ParameterizedTest @ValueSource(strings = {"manifest", "contents", "partition"})
-void keepsEverythingWhileABackupIsUnreadable(String part) throws IOException {
-start(job("a")); complete("a", segment(TOPIC, 0));
-store.corrupt(part.equals("manifest") ? keys.manifest("a") : data("a/" + part), 3);
-cluster.logStarts = List.of(30, 30, 30); cluster.runAfter(0); assertSegments(0, 10, 20);
-assertTrue(cluster.collector.failure().contains(part), cluster.collector::failure);
+    @ParameterizedTest
+    @ValueSource(strings = {"manifest", "contents", "partition"})
+    void keepsEverythingWhileABackupIsUnreadable(String part) throws IOException {
+        start(job("a"));
+        complete("a", segment(TOPIC, 0));
+        store.corrupt(part.equals("manifest") ? keys.manifest("a") : data("a/" + part), 3);
+        cluster.logStarts = List.of(30, 30, 30);
+        cluster.runAfter(0);
+        assertSegments(0, 10, 20);
+        assertTrue(cluster.collector.failure().contains(part), cluster.collector::failure);
 
-delete("a"); cluster.runAfter(0); assertSegments();
-assertEquals(List.of(), stored(keys.backupData())); assertEquals("", cluster.collector.failure()); }
+        delete("a");
+        cluster.runAfter(0);
+        assertSegments();
+        assertEquals(List.of(), stored(keys.backupData()));
+        assertEquals("", cluster.collector.failure());
+    }
 
-@Test void distrustsAListingDuringWhichBackupsChanged() throws IOException {
-start(job("a")); complete("a", data("a/shared"));
-List<String> listings = new ArrayList<>();
-store.setFaults(call -> {
-if (call.operation() == MemoryObjectStore.Operation.LIST) { listings.add(call.key());
-if (call.key().startsWith(ObjectKeys.MANIFESTS) && listings.contains(keys.backupData())) {
-store.setDown(false); start(job("b")); complete("b", data("a/shared")); delete("a");
-Map<String, byte[]> missed = store.contents(keys.manifest("b"));
-stored(ObjectKeys.MANIFESTS).forEach(store::lose);
-objects.schedule(() -> missed.forEach((key, bytes) -> assertDoesNotThrow(() -> store.put(key, bytes))), 0); } }
-return MemoryObjectStore.Outcome.SUCCEED; });
-cluster.runAfter(0);
-assertEquals(List.of(data("a/shared")), stored(keys.backupData("a"))); }
+    @Test
+    void distrustsAListingDuringWhichBackupsChanged() throws IOException {
+        start(job("a"));
+        complete("a", data("a/shared"));
+        List<String> listings = new ArrayList<>();
+        store.setFaults(call -> {
+            if (call.operation() == MemoryObjectStore.Operation.LIST) {
+                listings.add(call.key());
+                if (call.key().startsWith(ObjectKeys.MANIFESTS) && listings.contains(keys.backupData())) {
+                    store.setDown(false);
+                    start(job("b"));
+                    complete("b", data("a/shared"));
+                    delete("a");
+                    Map<String, byte[]> missed = store.contents(keys.manifest("b"));
+                    stored(ObjectKeys.MANIFESTS).forEach(store::lose);
+                    objects.schedule(
+                            () -> missed.forEach((key, bytes) -> assertDoesNotThrow(() -> store.put(key, bytes))), 0);
+                }
+            }
+            return MemoryObjectStore.Outcome.SUCCEED;
+        });
+        cluster.runAfter(0);
+        assertEquals(List.of(data("a/shared")), stored(keys.backupData("a")));
+    }
 
-@Test void aTombstoneOutlastsLateUploadsAndSparesOtherIds() throws IOException {
-String unknown = put(segment(new UUID(2, 2), 0)).getKey();
-for (int i = 0; i < 1_500; i++) { put(segment(TOPIC, 10L * i)); }
-cluster.commit(new MetadataRecord.TopicDeleted(TOPIC)); cluster.runAfter(0);
-assertEquals(List.of(unknown), stored(keys.topics()));
-cluster.runAfter(INTERVAL_MS);
-put(segment(TOPIC, 30));
-cluster.runAfter(GarbageCollector.TOMBSTONE_GRACE.toMillis()); cluster.runAfter(INTERVAL_MS);
-assertEquals(List.of(unknown), stored(keys.topics())); assertEquals(Set.of(TOPIC), cluster.image.tieredTopics());
+    @Test
+    void aTombstoneOutlastsLateUploadsAndSparesOtherIds() throws IOException {
+        String unknown = put(segment(new UUID(2, 2), 0)).getKey();
+        for (int i = 0; i < 1_500; i++) {
+            put(segment(TOPIC, 10L * i));
+        }
+        cluster.commit(new MetadataRecord.TopicDeleted(TOPIC));
+        cluster.runAfter(0);
+        assertEquals(List.of(unknown), stored(keys.topics()));
+        cluster.runAfter(INTERVAL_MS);
+        put(segment(TOPIC, 30));
+        cluster.runAfter(GarbageCollector.TOMBSTONE_GRACE.toMillis());
+        cluster.runAfter(INTERVAL_MS);
+        assertEquals(List.of(unknown), stored(keys.topics()));
+        assertEquals(Set.of(TOPIC), cluster.image.tieredTopics());
 
-cluster.runAfter(GarbageCollector.TOMBSTONE_GRACE.toMillis()); assertEquals(Set.of(), cluster.image.tieredTopics()); }
+        cluster.runAfter(GarbageCollector.TOMBSTONE_GRACE.toMillis());
+        assertEquals(Set.of(), cluster.image.tieredTopics());
+    }
 
-@Test void keepsTheCopiesOfARestoreUntilItIsAbandoned() {
-start(job("a").setRestore(RestoreBackupRequest.getDefaultInstance()));
-cluster.commit(new MetadataRecord.TopicDeleted(TOPIC)); cluster.runAfter(0); assertSegments(0, 10, 20);
-end(BackupJobState.BACKUP_JOB_STATE_FAILED); cluster.runAfter(0); assertSegments(); }
+    @Test
+    void keepsTheCopiesOfARestoreUntilItIsAbandoned() {
+        start(job("a").setRestore(RestoreBackupRequest.getDefaultInstance()));
+        cluster.commit(new MetadataRecord.TopicDeleted(TOPIC));
+        cluster.runAfter(0);
+        assertSegments(0, 10, 20);
+        end(BackupJobState.BACKUP_JOB_STATE_FAILED);
+        cluster.runAfter(0);
+        assertSegments();
+    }
 
-@Test void deletesFromAFullStore() {
-store.setFaults(call -> call.operation() == MemoryObjectStore.Operation.PUT ? MemoryObjectStore.Outcome.FAIL : MemoryObjectStore.Outcome.SUCCEED);
-cluster.logStarts = List.of(30, 30, 30); cluster.runAfter(0); assertSegments(); assertEquals(1, cluster.image.storeClaim().sequence()); }
+    @Test
+    void deletesFromAFullStore() {
+        store.setFaults(call -> call.operation() == MemoryObjectStore.Operation.PUT
+                ? MemoryObjectStore.Outcome.FAIL
+                : MemoryObjectStore.Outcome.SUCCEED);
+        cluster.logStarts = List.of(30, 30, 30);
+        cluster.runAfter(0);
+        assertSegments();
+        assertEquals(1, cluster.image.storeClaim().sequence());
+    }
 
-@Test void aRecoveredCopyDeletesNothingUntilItTakesOver() {
-Cluster copy = recoveredCopy();
-cluster.runAfter(INTERVAL_MS); copy.runAfter(3 * INTERVAL_MS); assertSegments(0, 10, 20);
-assertTrue(copy.collector.failure().contains("object.store.takeover=2`"), copy.collector::failure);
-assertEquals("", cluster.collector.failure());
+    @Test
+    void aRecoveredCopyDeletesNothingUntilItTakesOver() {
+        Cluster copy = recoveredCopy();
+        cluster.runAfter(INTERVAL_MS);
+        copy.runAfter(3 * INTERVAL_MS);
+        assertSegments(0, 10, 20);
+        assertTrue(copy.collector.failure().contains("object.store.takeover=2`"), copy.collector::failure);
+        assertEquals("", cluster.collector.failure());
 
-copy.commit(new MetadataRecord.ConfigsChanged(ConfigScope.CLUSTER, new TreeMap<>(Map.of("object.store.takeover", "2"))));
-copy.runAfter(0); assertSegments();
-cluster.runAfter(INTERVAL_MS); assertTrue(cluster.collector.failure().contains("object.store.takeover=3`"), cluster.collector::failure); }
+        copy.commit(new MetadataRecord.ConfigsChanged(
+                ConfigScope.CLUSTER, new TreeMap<>(Map.of("object.store.takeover", "2"))));
+        copy.runAfter(0);
+        assertSegments();
+        cluster.runAfter(INTERVAL_MS);
+        assertTrue(cluster.collector.failure().contains("object.store.takeover=3`"), cluster.collector::failure);
+    }
 
-@Test void aRecoveredClusterResumesIfTheOriginalIsGone() { recoveredCopy().runAfter(2 * INTERVAL_MS); assertSegments(); }
+    @Test
+    void aRecoveredClusterResumesIfTheOriginalIsGone() {
+        recoveredCopy().runAfter(2 * INTERVAL_MS);
+        assertSegments();
+    }
 
-private Cluster recoveredCopy() { cluster.runAfter(0); var copy = new Cluster(cluster.image);
-copy.commit(new MetadataRecord.DirectoriesFenced(REPLICAS.subList(1, 3)), new MetadataRecord.TopicDeleted(TOPIC));
-copy.runAfter(0); assertSegments(0, 10, 20); return copy; }
+    private Cluster recoveredCopy() {
+        cluster.runAfter(0);
+        var copy = new Cluster(cluster.image);
+        copy.commit(
+                new MetadataRecord.DirectoriesFenced(REPLICAS.subList(1, 3)), new MetadataRecord.TopicDeleted(TOPIC));
+        copy.runAfter(0);
+        assertSegments(0, 10, 20);
+        return copy;
+    }
 
-private static StoredBackupJob.Builder job(String id) { return StoredBackupJob.newBuilder().setJob(BackupJob.newBuilder().setJobId(id).setBackupId(id).setState(BackupJobState.BACKUP_JOB_STATE_RUNNING)); }
+    private static StoredBackupJob.Builder job(String id) {
+        return StoredBackupJob.newBuilder()
+                .setJob(BackupJob.newBuilder()
+                        .setJobId(id)
+                        .setBackupId(id)
+                        .setState(BackupJobState.BACKUP_JOB_STATE_RUNNING));
+    }
 
-private void start(StoredBackupJob.Builder job) { cluster.change(assertDoesNotThrow(() -> cluster.image.backups().started(job.build()))); }
+    private void start(StoredBackupJob.Builder job) {
+        cluster.change(assertDoesNotThrow(() -> cluster.image.backups().started(job.build())));
+    }
 
-private void end(BackupJobState state) { StoredBackupJob.Builder job = cluster.image.backups().running().orElseThrow().toBuilder(); job.getJobBuilder().setState(state); cluster.change(cluster.image.backups().withJob(job.build())); }
+    private void end(BackupJobState state) {
+        StoredBackupJob.Builder job = cluster.image.backups().running().orElseThrow().toBuilder();
+        job.getJobBuilder().setState(state);
+        cluster.change(cluster.image.backups().withJob(job.build()));
+    }
 
-private void delete(String id) { cluster.change(cluster.image.backups().withDeleted(id)); }
+    private void delete(String id) {
+        cluster.change(cluster.image.backups().withDeleted(id));
+    }
 
-private void complete(String id, String... needed) throws IOException {
-var partition = PartitionBackup.newBuilder();
-for (String key : needed) { partition.addObjects(put(key)); }
-var contents = BackupContents.newBuilder();
-contents.addTopicsBuilder().setTopicId(TOPIC.toString()).addPartitionsBuilder().setDescription(StoredObjects.write(store, data(id + "/partition"), partition.build().toByteArray()));
-StoredObjects.writeManifest(store, keys.manifest(id), BackupManifest.newBuilder().setContents(StoredObjects.write(store, data(id + "/contents"), contents.build().toByteArray())).build());
-end(BackupJobState.BACKUP_JOB_STATE_COMPLETE); }
+    private void complete(String id, String... needed) throws IOException {
+        var partition = PartitionBackup.newBuilder();
+        for (String key : needed) {
+            partition.addObjects(put(key));
+        }
+        var contents = BackupContents.newBuilder();
+        contents.addTopicsBuilder()
+                .setTopicId(TOPIC.toString())
+                .addPartitionsBuilder()
+                .setDescription(StoredObjects.write(
+                        store, data(id + "/partition"), partition.build().toByteArray()));
+        StoredObjects.writeManifest(
+                store,
+                keys.manifest(id),
+                BackupManifest.newBuilder()
+                        .setContents(StoredObjects.write(
+                                store, data(id + "/contents"), contents.build().toByteArray()))
+                        .build());
+        end(BackupJobState.BACKUP_JOB_STATE_COMPLETE);
+    }
 
-private StoredObject put(String key) throws IOException { return StoredObjects.write(store, key, new byte[1]); }
+    private StoredObject put(String key) throws IOException {
+        return StoredObjects.write(store, key, new byte[1]);
+    }
 
-private String data(String name) { return keys.backupData() + name; }
+    private String data(String name) {
+        return keys.backupData() + name;
+    }
 
-private String segment(UUID topic, long baseOffset) { return keys.segmentIndex(topic, 0, new RemoteSegment(new SegmentExtent(baseOffset, baseOffset + 10, 1, 0, 0), -1, 1, -1, 0)); }
+    private String segment(UUID topic, long baseOffset) {
+        return keys.segmentIndex(
+                topic, 0, new RemoteSegment(new SegmentExtent(baseOffset, baseOffset + 10, 1, 0, 0), -1, 1, -1, 0));
+    }
 
-private List<String> stored(String prefix) { return List.copyOf(store.contents(prefix).keySet()); }
+    private List<String> stored(String prefix) {
+        return List.copyOf(store.contents(prefix).keySet());
+    }
 
-private void assertSegments(int... baseOffsets) { assertEquals(IntStream.of(baseOffsets).mapToObj(offset -> segment(TOPIC, offset)).toList(), stored(keys.topics())); }
+    private void assertSegments(int... baseOffsets) {
+        assertEquals(
+                IntStream.of(baseOffsets)
+                        .mapToObj(offset -> segment(TOPIC, offset))
+                        .toList(),
+                stored(keys.topics()));
+    }
 }

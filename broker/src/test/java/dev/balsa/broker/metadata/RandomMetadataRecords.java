@@ -40,7 +40,14 @@ public final class RandomMetadataRecords {
     /** The records of one entry; never empty. */
     public List<MetadataRecord> next(MetadataImage image) {
         return switch (random.nextInt(10)) {
-            case 9 -> List.of(security(), security(), dynamicConfigs(), new MetadataRecord.TieredTopicChanged(new UUID(1, image.version() % 3), image.version() % 2 == 0), new MetadataRecord.StoreClaimed(new StoreClaim(image.version(), -7, 2)));
+            case 9 ->
+                List.of(
+                        security(),
+                        security(),
+                        dynamicConfigs(),
+                        new MetadataRecord.TieredTopicChanged(
+                                new UUID(1, image.version() % 3), image.version() % 2 == 0),
+                        new MetadataRecord.StoreClaimed(new StoreClaim(image.version(), -7, 2)));
             case 0 -> List.of(broker());
             case 1 -> List.of(new ProducerIdsAllocated(image.nextProducerId(), 1 + random.nextInt(1_000), 1));
             case 2 ->

@@ -1,6 +1,5 @@
 package dev.balsa.broker.testing;
 
-import dev.balsa.broker.partition.fetch.RemoteCache;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -10,6 +9,7 @@ import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.fetch.ReadRequest;
+import dev.balsa.broker.partition.fetch.RemoteCache;
 import dev.balsa.broker.partition.produce.AbortedMemory;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.produce.CheckedBatch;
@@ -42,7 +42,9 @@ public final class ReplicaFixture {
     public static final long TIMEOUT_MS = 1_000;
     public static final ProducePolicy DEFAULT_POLICY = Batches.POLICY;
 
-    public final ManualClock clock = new ManualClock(); public final SimulatedObjects remote = new SimulatedObjects(clock); public final TestRetention retention = new TestRetention();
+    public final ManualClock clock = new ManualClock();
+    public final SimulatedObjects remote = new SimulatedObjects(clock);
+    public final TestRetention retention = new TestRetention();
     public final FakeHost host = new FakeHost();
     public final FakeRegistrar coordinator = new FakeRegistrar();
     public final MemoryProducerStates states;
@@ -105,10 +107,13 @@ public final class ReplicaFixture {
                 clock,
                 states,
                 (group, term, leaderId, _) -> leaderships.add(group + " term " + term + " leader " + leaderId),
-                new ReadPools(coldReads::add, read -> {
-                    backlogReads++;
-                    coldReads.add(read);
-                }, new RemoteCache(remote, 1 << 30, clock, remote::schedule)),
+                new ReadPools(
+                        coldReads::add,
+                        read -> {
+                            backlogReads++;
+                            coldReads.add(read);
+                        },
+                        new RemoteCache(remote, 1 << 30, clock, remote::schedule)),
                 group -> new NoReassignment(),
                 group -> policy,
                 retention.dependencies(clock),

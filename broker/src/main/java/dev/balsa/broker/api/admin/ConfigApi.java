@@ -150,7 +150,9 @@ public final class ConfigApi {
             OptionDefinition option = DynamicOptions.ALL.get(name);
             if (option != null
                     && option.hasEffect()
-                    && (name.startsWith(GroupOptions.BROKER_PREFIX) || name.startsWith("backup.") || option.equals(DynamicOptions.STORE_TAKEOVER))
+                    && (name.startsWith(GroupOptions.BROKER_PREFIX)
+                            || name.startsWith("backup.")
+                            || option.equals(DynamicOptions.STORE_TAKEOVER))
                     && !scope.equals(ConfigScope.CLUSTER)) {
                 throw Failures.invalid(name + " cannot differ between brokers; set it for all brokers")
                         .toException();

@@ -62,7 +62,12 @@ public record BrokerReport(
      * @param corruptObject the message of the first of them; empty if there is none
      * @param collectorFailure why the active controller cannot delete unneeded objects; otherwise empty
      */
-    public record Store(String failure, int corruptReplicas, String corruptObject, boolean isBackupOverdue, String collectorFailure) {
+    public record Store(
+            String failure,
+            int corruptReplicas,
+            String corruptObject,
+            boolean isBackupOverdue,
+            String collectorFailure) {
         public static final Store NORMAL = new Store("", 0, "", false, "");
     }
 

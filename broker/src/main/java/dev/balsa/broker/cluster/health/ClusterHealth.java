@@ -82,7 +82,8 @@ public record ClusterHealth(
         OBJECT_CORRUPT,
         UPLOAD_LAG,
         BACKUP_FAILED,
-        BACKUP_OVERDUE, OBJECTS_NOT_DELETED,
+        BACKUP_OVERDUE,
+        OBJECTS_NOT_DELETED,
         RESTORE_RUNNING
     }
 

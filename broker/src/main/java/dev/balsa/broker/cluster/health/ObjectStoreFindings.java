@@ -68,7 +68,9 @@ final class ObjectStoreFindings {
                             "broker " + id + " cannot use the object store, so "
                                     + (readsFail ? "reads of tiered records fail: " : "uploads and backups fail: ")
                                     + store.failure()));
-        } else if (!store.collectorFailure().isEmpty()) { warn(Kind.OBJECTS_NOT_DELETED, store.collectorFailure()); }
+        } else if (!store.collectorFailure().isEmpty()) {
+            warn(Kind.OBJECTS_NOT_DELETED, store.collectorFailure());
+        }
         if (store.corruptReplicas() > 0) {
             problems.add(new Problem(
                     Kind.OBJECT_CORRUPT,

@@ -1,11 +1,9 @@
 package dev.balsa.broker.cluster.health;
 
-import java.util.function.Supplier;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.metadata.BackupSchedule;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataSource;
-import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
@@ -14,14 +12,21 @@ import dev.balsa.broker.replication.time.ClusterClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Observes this broker's use of the object store, without sending requests to it. Thread-safe. */
 public record ObjectStoreMonitor(
-        ObjectStorage objects, MetadataSource metadata, Replicas replicas, BrokerConfig config, ClusterClock clock, Supplier<String> collectorFailure) {
+        ObjectStorage objects,
+        MetadataSource metadata,
+        Replicas replicas,
+        BrokerConfig config,
+        ClusterClock clock,
+        Supplier<String> collectorFailure) {
     public BrokerReport.Store report() {
         MetadataImage image = metadata.image();
         long intervalMs = BackupSchedule.of(image, config).intervalMs();
-        boolean isNeeded = intervalMs > 0 || !collectorFailure.get().isEmpty()
+        boolean isNeeded = intervalMs > 0
+                || !collectorFailure.get().isEmpty()
                 || image.hasTieredTopics()
                 || image.backups().running().isPresent();
         if (!isNeeded) {
@@ -37,7 +42,8 @@ public record ObjectStoreMonitor(
                         : objects.stats().failure(),
                 corrupt.size(),
                 corrupt.isEmpty() ? "" : corrupt.getFirst(),
-                backups().isOverdue(intervalMs, clock.now().estimateMs()), collectorFailure.get());
+                backups().isOverdue(intervalMs, clock.now().estimateMs()),
+                collectorFailure.get());
     }
 
     public BackupHealth backups() {
@@ -50,11 +56,6 @@ public record ObjectStoreMonitor(
                 .backups()
                 .latestBackup()
                 .map(backup -> Duration.ofMillis(Math.max(0, clock.now().estimateMs() - backup.getCutTimeMs())));
-    }
-
-    private static boolean hasTieredTopics(MetadataImage image) {
-        return !image.tieredTopics().isEmpty()
-                || image.topics().values().stream().anyMatch(TopicImage::isTiered);
     }
 
     /** Returns the status of the partitions that this broker leads; nothing if no topic is tiered. */
