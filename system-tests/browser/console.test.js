@@ -322,6 +322,12 @@ test('a tiered topic shows what is in the object store', async () => {
   await see(/Remote size[1-9]/, region('Summary'));
   await see('Local start', region('1 partition'));
   await screenshot('tiered');
+
+  const offset = await produce({ value: Buffer.from('downloaded') }, 'archive');
+  const downloading = { partitions: [{ data: { nextOffset: offset, highWatermark: '9' } }] };
+  await page.route('**/Fetch', (route) => route.fulfill({ json: downloading }), { times: 2 });
+  await open(`record?topic=archive&offset=${offset}`);
+  await see('downloaded');
   await call('TopicService/DeleteTopic', { name: 'archive' });
 });
 

@@ -32,7 +32,7 @@ final class VerifyCommand extends AdminCommand {
             throw new CommandFailure(
                     ExitCode.FAILED,
                     "backup " + backupId + " has " + result.problems().size() + " missing or corrupt objects",
-                    "balsa backup create --full, since later backups may share these objects");
+                    "put them back from a copy of the store; unless they are tiered segments, balsa backup create --full also gives an intact backup");
         }
         terminal.result(
                 result,

@@ -71,7 +71,13 @@ export async function readRange({ partition, ...source }, startOffset, endOffset
 export async function readRecord({ topic, topicId, partition, offset }) {
   async function fetchOne(format) {
     const partitions = [{ target: { topic, partition }, topicId, offset, maxBytes: 1 }];
-    return unwrap((await read('FetchService/Fetch', { partitions, maxBytes: 1, format })).partitions[0]).data;
+    for (let steps = 0; steps < MAX_STEPS; steps++) {
+      const { data } = unwrap((await read('FetchService/Fetch', { partitions, maxBytes: 1, format })).partitions[0]);
+      // A fetch makes no progress while the broker downloads a tiered record.
+      if (data.nextOffset !== Number(offset) || offset >= data.highWatermark) return data;
+      await sleep(BACKOFF_MS);
+    }
+    throw apiError({ reason: 'TIMEOUT', message: 'the record is still being read from the object store' });
   }
   const [decoded, encoded] = await Promise.all(['RECORD_FORMAT_RECORDS', 'RECORD_FORMAT_ENCODED'].map(fetchOne));
   const record = decoded.records?.records[0];

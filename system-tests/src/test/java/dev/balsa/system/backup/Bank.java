@@ -36,7 +36,7 @@ final class Bank implements AutoCloseable {
 
     private static final Duration POLL = Duration.ofMillis(100);
     /** Fills segments quickly. */
-    private static final String RECEIPT = ".".repeat(30_000);
+    private static final String RECEIPT = ".".repeat(60_000);
     /** Back-to-back transactions would use all the CPU time of a small machine. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 

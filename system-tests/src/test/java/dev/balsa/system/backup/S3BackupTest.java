@@ -132,12 +132,14 @@ class S3BackupTest {
                                 && admin.describeReplication(Bank.LEDGER).stream()
                                         .map(ReplicationDescription::tiering)
                                         .allMatch(tiering -> tiering != null && tiering.localStartOffset() > 0));
-                backUpAndKill(cluster, admin, admin.describeCluster().controller());
+                backUpAndKill(cluster, admin, admin.describeCluster().controller(), _ -> true);
                 cluster.up();
-                eventually().until(() -> admin.describeCluster().isHealthy());
                 Set<String> acknowledged = bank.committed();
                 String backupId = backUpAndKill(
-                        cluster, admin, admin.transactions().describe("teller").coordinator());
+                        cluster,
+                        admin,
+                        admin.transactions().describe("teller").coordinator(),
+                        job -> job.totalBytes() > 0);
                 bank.stop();
                 var original = new Original(backupId, acknowledged, Bank.read(cluster.bootstrap(), Bank.LEDGER));
                 stopAndAssertNoSecret(cluster, s3.environment());
@@ -147,13 +149,16 @@ class S3BackupTest {
     }
 
     /** The command is given only the victim's address. Returns the id of the backup. */
-    private static String backUpAndKill(ProcessCluster cluster, BalsaAdmin admin, int victim) throws Exception {
+    private static String backUpAndKill(
+            ProcessCluster cluster, BalsaAdmin admin, int victim, Predicate<BackupJob> isDue) throws Exception {
         int earlierJobs = admin.backups().status().jobs().size();
         var command = new FutureTask<>(() -> run(cluster.endpoint(victim), "backup create"));
         Thread.ofPlatform().daemon().start(command);
         eventually()
-                .pollInterval(Duration.ofMillis(2))
-                .until(() -> command.isDone() || admin.backups().status().jobs().size() > earlierJobs);
+                .pollInterval(Duration.ofMillis(10))
+                .until(() -> command.isDone()
+                        || admin.backups().status().jobs().stream()
+                                .anyMatch(job -> job.state() == BackupJob.State.RUNNING && isDue.test(job)));
         System.out.println("killing broker " + victim + " during "
                 + admin.backups().status().jobs());
         cluster.kill(victim);
