@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.controller.ControllerCommand.AddPartitions;
 import dev.balsa.broker.controller.ControllerCommand.AllocateProducerIds;
@@ -20,11 +21,13 @@ import dev.balsa.broker.controller.ControllerCommand.ReportReplicas;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.FeatureLevel;
 import dev.balsa.broker.metadata.FeatureRange;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.MetadataRecordCodec;
 import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.metadata.RestoreSource;
 import dev.balsa.broker.metadata.TopicImage;
@@ -36,10 +39,12 @@ import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.membership.Configuration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
@@ -566,6 +571,27 @@ class CommandEvaluatorTest {
         execute(new ControllerCommand.FenceDirectories(List.of(broker(3, 3).replicaId())));
         execute(rollBack);
         assertEquals(Set.of("copy", "other"), image.topics().keySet(), "the recovery may have lost the job's end");
+    }
+
+    @Test
+    void exportedOptionsYieldToThoseOfTheCluster() throws Exception {
+        ImageBuilder original = new ImageBuilder(image);
+        for (ConfigScope scope : List.of(ConfigScope.CLUSTER, ConfigScope.group("g"), ConfigScope.broker(1))) {
+            original.apply(new MetadataRecord.ConfigsChanged(scope, new TreeMap<>(Map.of("a", "old", "b", "old"))));
+        }
+        List<MetadataRecord> settings = new ArrayList<>();
+        for (ByteString setting : MetadataExport.of(original.image()).getSettingsList()) {
+            settings.add(MetadataRecordCodec.decode(setting.asReadOnlyByteBuffer()));
+        }
+        image = new ImageBuilder(image)
+                .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST))
+                .apply(new MetadataRecord.ConfigsChanged(ConfigScope.CLUSTER, new TreeMap<>(Map.of("a", "own"))))
+                .image();
+
+        execute(new ControllerCommand.Restore(new RestoreRequest.AddSettings(settings)));
+        assertEquals(Map.of("a", "own", "b", "old"), image.configs(ConfigScope.CLUSTER));
+        assertEquals(Map.of("a", "old", "b", "old"), image.configs(ConfigScope.group("g")));
+        assertEquals(Map.of(), image.configs(ConfigScope.broker(1)));
     }
 
     private ControllerCommand restoreCopy(int partitions) {
