@@ -41,8 +41,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds the replicas that have to be restored before they start, and restores a bounded number at a time. A replica starts
- * when its log is complete, or as it is once the partition has no restore source. Worker thread only, unless noted.
+ * Holds the replicas that have to be restored before they start, and restores a bounded number at a time. A replica
+ * starts when its log is complete, or as it is once the partition has no restore source. Worker thread only, unless
+ * noted.
  */
 final class RestoreQueue {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreQueue.class);

@@ -18,7 +18,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** A part of a captured partition that is uploaded in chunks. Positions are those of {@link BackupChunk}. Thread-safe. */
+/**
+ * A part of a captured partition that is uploaded in chunks. Positions are those of {@link BackupChunk}. Thread-safe.
+ */
 sealed interface ChunkSource {
     /** Verified frames, and the position after them. */
     record Frames(byte[] bytes, long end) {
@@ -88,8 +90,8 @@ sealed interface ChunkSource {
         }
 
         /**
-         * Logs that share an entry share all before it. A forced recovery or a rollback can use an index and term twice,
-         * so the offset, append time and checksum have to match too.
+         * Logs that share an entry share all before it. A forced recovery or a rollback can use an index and term
+         * twice, so the offset, append time and checksum have to match too.
          */
         @Override
         public ByteString fingerprint(long chunkEnd) throws IOException {

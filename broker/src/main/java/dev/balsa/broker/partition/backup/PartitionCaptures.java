@@ -89,8 +89,8 @@ public final class PartitionCaptures {
     }
 
     /**
-     * Captures a partition that this broker leads, and starts or renews the lease of the cut. The first capture stands, so
-     * a delayed duplicate cannot move the cut.
+     * Captures a partition that this broker leads, and starts or renews the lease of the cut. The first capture stands,
+     * so a delayed duplicate cannot move the cut.
      *
      * @return the estimated size in bytes; fails with a {@link Failure} like a linearizable read
      */
@@ -170,8 +170,8 @@ public final class PartitionCaptures {
      * Queues the upload of a captured partition. A repeated call shares the result, or continues a failed upload.
      *
      * @param parents descriptions of the partition whose objects may be shared; none of these may be deleted meanwhile
-     * @return fails with {@link CaptureLostException} or {@link dev.balsa.log.io.ObjectStoreException}, whose kind is CORRUPT only if a
-     *     tiered object is lost
+     * @return fails with {@link CaptureLostException} or {@link dev.balsa.log.io.ObjectStoreException}, whose kind is
+     *     CORRUPT only if a tiered object is lost
      */
     public synchronized CompletableFuture<PartitionBackupSummary> upload(
             String cutId, PartitionId partition, String backupId, List<StoredObject> parents) {

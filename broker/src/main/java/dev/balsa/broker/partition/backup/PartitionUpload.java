@@ -28,15 +28,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uploads one captured partition in steps of about one object: checks its tiered segments, shares or uploads the chunks of its
- * compacted prefix and its log, and writes the description. Not thread-safe.
+ * Uploads one captured partition in steps of about one object: checks its tiered segments, shares or uploads the chunks
+ * of its compacted prefix and its log, and writes the description. Not thread-safe.
  */
 final class PartitionUpload {
     /** Committed entries reach the segments within milliseconds, unless the replica or its disk has stopped. */
     private static final int MAX_WAITS_FOR_SEGMENTS = 2_000;
 
     /**
-     * The outcome of a step. A step that has timed out may still be running, so steps leave all changes to {@code update}.
+     * The outcome of a step. A step that has timed out may still be running, so steps leave all changes to {@code
+     * update}.
      *
      * @param pauses whether the next step should wait a little
      */

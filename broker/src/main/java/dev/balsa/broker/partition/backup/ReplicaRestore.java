@@ -21,9 +21,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the log of a replica that is not running from a backup, one object at a time. It writes in the order of a follower that
- * catches up: the compacted prefix, the producer state, the snapshot, the entries. Wherever it stops, either another instance or a leader
- * can therefore continue. Not thread-safe.
+ * Builds the log of a replica that is not running from a backup, one object at a time. It writes in the order of a
+ * follower that catches up: the compacted prefix, the producer state, the snapshot, the entries. Wherever it stops,
+ * either another instance or a leader can therefore continue. Not thread-safe.
  */
 public final class ReplicaRestore implements AutoCloseable {
     private final PartitionLog log;
