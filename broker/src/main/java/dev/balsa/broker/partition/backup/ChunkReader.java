@@ -24,11 +24,12 @@ final class ChunkReader {
         return chunkBytes / 8;
     }
 
-    /** Returns null if the caller has to ask again later. */
+    /** Returns null if the caller has to ask again later. Otherwise {@link #release} must follow. */
     ChunkSource.@Nullable Frames tryRead(ChunkSource source, long start) throws IOException {
         if (scheduler.delayNanos(BackgroundTask.BACKUP) > 0 || !isReading.compareAndSet(false, true)) {
             return null;
         }
+        boolean keepsTurn = false;
         try {
             long startNanos = scheduler.nanos();
             ChunkSource.Frames frames = source.read(start, chunkBytes);
@@ -37,9 +38,21 @@ final class ChunkReader {
                     startNanos,
                     (long) COST_PER_BYTE * frames.bytes().length,
                     /* isUrgent= */ false);
+            keepsTurn = isLarge(frames);
             return frames;
         } finally {
+            isReading.set(keepsTurn);
+        }
+    }
+
+    void release(ChunkSource.Frames frames) {
+        if (isLarge(frames)) {
             isReading.set(false);
         }
+    }
+
+    /** A batch can take a sixteenth of the heap, so only one such chunk is in memory at a time. */
+    private boolean isLarge(ChunkSource.Frames frames) {
+        return frames.bytes().length > 2L * chunkBytes;
     }
 }

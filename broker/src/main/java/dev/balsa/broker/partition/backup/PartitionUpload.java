@@ -233,13 +233,17 @@ final class PartitionUpload {
         if (frames == null) {
             return null;
         }
-        BackupChunk range = BackupChunk.newBuilder()
-                .setStart(position)
-                .setEnd(frames.end())
-                .setMaxBatchBytes(frames.maxBatchBytes())
-                .setFingerprint(source.fingerprint(frames.end()))
-                .build();
-        return new Chunk(write(store, position, frames.end(), source.suffix(), frames.bytes()), range);
+        try {
+            BackupChunk range = BackupChunk.newBuilder()
+                    .setStart(position)
+                    .setEnd(frames.end())
+                    .setMaxBatchBytes(frames.maxBatchBytes())
+                    .setFingerprint(source.fingerprint(frames.end()))
+                    .build();
+            return new Chunk(write(store, position, frames.end(), source.suffix(), frames.bytes()), range);
+        } finally {
+            reader.release(frames);
+        }
     }
 
     /** The key depends on the content, so an attempt finds the objects of an interrupted one. */
