@@ -38,8 +38,8 @@ public enum Feature {
     FORCED_RECOVERY(0.2),
     UNWITNESSED_ROLLBACK(0.15),
     STRAY_COPY(0.2),
-    TIERING(0.3),
-    BACKUPS(0.25),
+    TIERING(0.25),
+    BACKUPS(0.2),
     /** Only with tiering or backups. */
     STORE_FAULTS(0.7),
     /** Only with backups. */

@@ -5,6 +5,9 @@ import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.ScriptedClient;
 import dev.balsa.chaos.workload.WorkloadContext;
+import dev.balsa.proto.v1.AlterConfigsRequest;
+import dev.balsa.proto.v1.ConfigResourceType;
+import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListedOffset;
@@ -29,6 +32,13 @@ final class BucketAudit extends ScriptedClient {
         this.bucket = bucket;
         this.machines = machines;
         pause(1, this::audit);
+    }
+
+    /** Begins as an operator must after the metadata has lost its latest claim to the store. */
+    void takeOverFirst() {
+        var request = AlterConfigsRequest.newBuilder().setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER);
+        request.addChangesBuilder().setName("object.store.takeover").setValue("1000");
+        ask(ConfigServiceGrpc.getAlterConfigsMethod(), request.build(), _ -> audit());
     }
 
     boolean isDone() {

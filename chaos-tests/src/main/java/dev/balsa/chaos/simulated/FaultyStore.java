@@ -19,11 +19,11 @@ import java.util.function.Predicate;
 /** One machine's access to a {@link Bucket}. A call takes no time, so latency delays the tasks that make calls. */
 final class FaultyStore implements ObjectStore {
     private static final long MAX_LATE_MS = 6_000;
-    private static final int LATENCY_MS = 10;
 
     private final SimulatedWorld world;
     private final Bucket bucket;
     private final int host;
+    private final int latencyMs;
     private final Randomness random;
     private final List<Fault> faults = new ArrayList<>();
     private Predicate<String> isForeign = _ -> false;
@@ -33,6 +33,8 @@ final class FaultyStore implements ObjectStore {
         this.world = world;
         this.bucket = bucket;
         this.host = host;
+        // With a slow store, more faults strike in the middle of a job.
+        this.latencyMs = world.random("store-latency").pick(List.of(10, 10, 100));
         this.random = world.random("store-" + host);
     }
 
@@ -59,7 +61,7 @@ final class FaultyStore implements ObjectStore {
     }
 
     long nextDelayUs() {
-        return random.between(100, SimulatedRun.us(LATENCY_MS + level(FaultKind.STORE_DELAY, Parameter.DELAY_MS)));
+        return random.between(100, SimulatedRun.us(latencyMs + level(FaultKind.STORE_DELAY, Parameter.DELAY_MS)));
     }
 
     private int level(FaultKind kind, Parameter parameter) {

@@ -92,6 +92,9 @@ final class RestoredCluster {
         });
 
         machines.forEach(machine -> machine.store().hide(originalKeys::contains));
+        if (machines.size() >= 3 && random.chance(0.4)) {
+            replaceDisk(operator);
+        }
         if (random.chance(0.5)) {
             crash(machines);
         }
@@ -105,7 +108,9 @@ final class RestoredCluster {
                 .filter(source -> image.topic(source.topic().topic()) != null)
                 .forEach(source ->
                         run(check, done -> check.topic(source, source.topic().topic(), done)));
-        awaitService(operator);
+        ServiceProbe probe = ServiceProbe.start(context);
+        waiter.until(INVARIANT, probe::isDone, probe::lastFailure);
+        awaitHealth(operator);
         coverage.count(Coverage.Event.CLUSTER_RESTORES);
         machines.forEach(SimulatedMachine::kill);
         return image;
@@ -146,9 +151,17 @@ final class RestoredCluster {
         victims.forEach(SimulatedMachine::start);
     }
 
-    private void awaitService(ScriptedClient operator) {
-        ServiceProbe probe = ServiceProbe.start(context);
-        waiter.until(INVARIANT, probe::isDone, probe::lastFailure);
+    /** The new replicas get the restored state from their leaders. */
+    private void replaceDisk(ScriptedClient operator) {
+        awaitHealth(operator);
+        SimulatedMachine machine = random.pick(machines);
+        machine.kill();
+        machine.wipe();
+        machine.start();
+        awaitHealth(operator);
+    }
+
+    private void awaitHealth(ScriptedClient operator) {
         AtomicBoolean isHealthy = new AtomicBoolean();
         operator.ask(ClusterServiceGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance(), cluster -> {
             if (cluster.getHealthy()) {

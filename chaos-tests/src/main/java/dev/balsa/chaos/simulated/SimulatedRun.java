@@ -483,6 +483,9 @@ public final class SimulatedRun {
         if (hasStore()) {
             BucketAudit audit =
                     startFinalRead(process -> new BucketAudit(process, context.workload(), bucket, machines));
+            if (features.contains(Feature.UNWITNESSED_ROLLBACK)) {
+                audit.takeOverFirst();
+            }
             new Waiter(world).until("at-rest", audit::isDone, audit::finding);
         }
         if (features.contains(Feature.CLUSTER_RESTORE)) {

@@ -238,7 +238,7 @@ public final class BackupOperator extends ScriptedClient {
                         .build(),
                 response -> await(response.getJob(), check, drop),
                 // The schedule may have deleted the backup, and a compacted topic may be younger than it.
-                on(isLastRound ? this::lastRound : then, ErrorReason.BACKUP_NOT_FOUND, ErrorReason.UNKNOWN_TOPIC));
+                on(isLastRound ? this::lastRound : then, ErrorReason.BACKUP_NOT_FOUND, ErrorReason.INVALID_REQUEST));
     }
 
     /** Continues after these errors; the request is repeated after any other. */
