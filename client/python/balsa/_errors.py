@@ -26,6 +26,7 @@ _RETRIABLE = _UNKNOWN_OUTCOME | {
     "UNSTABLE_OFFSET",
     "AUTHENTICATION_UNAVAILABLE",
     "FETCH_SESSION_NOT_FOUND",
+    "OBJECT_STORE_UNAVAILABLE",
     # retriable: end
 }
 # This entry of google.rpc.ErrorInfo.metadata as protobuf encodes it, which saves a dependency on those messages.

@@ -41,6 +41,7 @@ const RETRIABLE: ReadonlySet<ErrorReason> = new Set([
   'UNSTABLE_OFFSET',
   'AUTHENTICATION_UNAVAILABLE',
   'FETCH_SESSION_NOT_FOUND',
+  'OBJECT_STORE_UNAVAILABLE',
   // retriable: end
 ]);
 

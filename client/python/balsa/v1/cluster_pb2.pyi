@@ -71,7 +71,14 @@ class PartitionReplication(_message.Message):
     replicas: _containers.RepeatedCompositeFieldContainer[ReplicaProgress]
     size_bytes: int
     reassignment: ReassignmentProgress
-    def __init__(self, *, partition: int | None = ..., leader_id: int | None = ..., leader_epoch: int | None = ..., log_start_offset: int | None = ..., high_watermark: int | None = ..., replicas: _t.Iterable[ReplicaProgress] | None = ..., size_bytes: int | None = ..., reassignment: ReassignmentProgress | None = ...) -> None: ...
+    tiering: PartitionTiering
+    def __init__(self, *, partition: int | None = ..., leader_id: int | None = ..., leader_epoch: int | None = ..., log_start_offset: int | None = ..., high_watermark: int | None = ..., replicas: _t.Iterable[ReplicaProgress] | None = ..., size_bytes: int | None = ..., reassignment: ReassignmentProgress | None = ..., tiering: PartitionTiering | None = ...) -> None: ...
+
+class PartitionTiering(_message.Message):
+    local_start_offset: int
+    remote_bytes: int
+    upload_lag_bytes: int
+    def __init__(self, *, local_start_offset: int | None = ..., remote_bytes: int | None = ..., upload_lag_bytes: int | None = ...) -> None: ...
 
 class ReassignmentProgress(_message.Message):
     from_brokers: _containers.RepeatedScalarFieldContainer[int]

@@ -97,8 +97,11 @@ class ListOffsetsPartition(_message.Message):
     latest: bool
     timestamp_ms: int
     max_timestamp: bool
+    earliest_local: bool
+    latest_tiered: bool
+    earliest_pending_upload: bool
     topic_id: str
-    def __init__(self, *, target: common_pb2.TopicPartition | None = ..., earliest: bool | None = ..., latest: bool | None = ..., timestamp_ms: int | None = ..., max_timestamp: bool | None = ..., topic_id: str | None = ...) -> None: ...
+    def __init__(self, *, target: common_pb2.TopicPartition | None = ..., earliest: bool | None = ..., latest: bool | None = ..., timestamp_ms: int | None = ..., max_timestamp: bool | None = ..., earliest_local: bool | None = ..., latest_tiered: bool | None = ..., earliest_pending_upload: bool | None = ..., topic_id: str | None = ...) -> None: ...
 
 class ListOffsetsResponse(_message.Message):
     offsets: _containers.RepeatedCompositeFieldContainer[ListedOffset]
