@@ -46,7 +46,7 @@ final class ObjectSweep {
     private final ObjectKeys keys;
     private final String prefix;
 
-    /** Hashes of the batches that backups needed entirely, which saves reading them again. A collision keeps objects. */
+    /** Hashes of batches that backups needed entirely, which saves reading them again. A collision keeps objects. */
     private Set<Long> needed = new HashSet<>();
 
     private Set<Long> neededBefore = Set.of();

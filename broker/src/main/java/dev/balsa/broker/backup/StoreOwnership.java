@@ -45,7 +45,7 @@ record StoreOwnership(BackupDependencies broker) {
         return check().thenAccept(_ -> {});
     }
 
-    /** Like {@link #requireOwner}, but also fails during a probation. Returns metadata that it has read linearizably. */
+    /** Like {@link #requireOwner}, but also fails during a probation. Returns linearizably read metadata. */
     CompletableFuture<MetadataImage> requireMayDelete() {
         return check().thenCompose(checked -> isOnProbation(checked.image())
                 ? Futures.failed(

@@ -385,9 +385,9 @@ public final class ReadPath {
     }
 
     /**
-     * Returns the leader epoch of the record at an offset, or of the next record if there is none. In a compacted prefix
-     * or the object store it is the lowest epoch: consumers order positions by epoch first, so it must never be too
-     * high.
+     * Returns the leader epoch of the record at an offset, or of the next record if there is none. In a compacted
+     * prefix or the object store it is the lowest epoch: consumers order positions by epoch first, so it must never be
+     * too high.
      */
     public int epochAt(long offset) {
         if (offset >= highWatermark) {
