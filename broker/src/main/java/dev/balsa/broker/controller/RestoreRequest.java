@@ -33,7 +33,8 @@ public sealed interface RestoreRequest {
     record AddSettings(List<MetadataRecord> settings) implements RestoreRequest {}
 
     /**
-     * Deletes all transactional ids, whose state refers to deleted topics, and skips the original cluster's producer ids.
+     * Deletes all transactional ids, whose state refers to deleted topics, and skips the original cluster's producer
+     * ids.
      *
      * @param nextProducerId that of the backup
      */

@@ -50,8 +50,8 @@ public final class CoordinatorCapture implements AutoCloseable {
     }
 
     /**
-     * Stores the rows as {@link CoordinatorRows}. May be repeated after an {@link dev.balsa.log.io.ObjectStoreException};
-     * after any other failure the capture is lost.
+     * Stores the rows as {@link CoordinatorRows}. May be repeated after an {@link
+     * dev.balsa.log.io.ObjectStoreException}; after any other failure the capture is lost.
      *
      * @param reusable objects that are referenced instead of uploaded, if they have the same content
      */

@@ -120,7 +120,9 @@ public final class SharedObjectStorage implements ObjectStorage {
         });
     }
 
-    /** Confirms the store for the other nodes, and keeps {@link #stats} current. Call it periodically, on one thread. */
+    /**
+     * Confirms the store for the other nodes, and keeps {@link #stats} current. Call it periodically, on one thread.
+     */
     public void tick() {
         Expected expected = expected();
         long intervalNanos = isConfirmed(expected) && stats().failure().isEmpty() ? PROBE_NANOS : FAILED_PROBE_NANOS;

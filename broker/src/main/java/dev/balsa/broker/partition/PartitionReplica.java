@@ -421,7 +421,9 @@ public final class PartitionReplica implements TransactionParticipant {
         log.releaseBefore(offset);
     }
 
-    /** Deletes the local copies of remote segments before a committed local start offset whose entry this replica lacks. */
+    /**
+     * Deletes the local copies of remote segments before a committed local start offset whose entry this replica lacks.
+     */
     public void releaseTieredBefore(long localStartOffset) {
         group.execute(() -> tiering.onLocalStartReported(localStartOffset));
     }

@@ -54,7 +54,9 @@ record CoordinatorImport(RestoreDependencies dependencies, RunningJob job, Resto
         });
     }
 
-    /** The internal topic may have another number of partitions than the original's. Drops offsets of deleted topics. */
+    /**
+     * The internal topic may have another number of partitions than the original's. Drops offsets of deleted topics.
+     */
     private Map<RaftGroupId, CoordinatorRows.Builder> split(CoordinatorRows rows, TopicImage topic) {
         Map<RaftGroupId, CoordinatorRows.Builder> parts = new TreeMap<>();
         List<PartitionImage> partitions = topic.partitions();

@@ -42,8 +42,8 @@ final class CommitHold {
     }
 
     /**
-     * Takes the command if it would commit an open transaction. A repeated commit passes, and an abort does not overtake
-     * a commit: otherwise the late commit could end the next transaction of a producer that keeps its epoch.
+     * Takes the command if it would commit an open transaction. A repeated commit passes, and an abort does not
+     * overtake a commit: otherwise the late commit could end the next transaction of a producer that keeps its epoch.
      */
     boolean delay(TransactionCommand command, TransactionsState state) {
         String name = command.request.transactionalId();

@@ -63,7 +63,9 @@ final class TieringLeader {
         return progress;
     }
 
-    /** The time until an unchanged log needs the next {@link #advance}. Retention wakes a leader at longer intervals. */
+    /**
+     * The time until an unchanged log needs the next {@link #advance}. Retention wakes a leader at longer intervals.
+     */
     long sleepNanos() {
         return isBusy ? Long.MAX_VALUE : sleepNanos;
     }
