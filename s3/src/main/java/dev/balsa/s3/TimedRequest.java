@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * which would close a segment's file for all its users.
  */
 final class TimedRequest implements AutoCloseable {
+    private static final int YIELD_BYTES = 256 << 10;
+
     private interface Access<T> {
         T run() throws IOException;
     }
@@ -122,9 +124,14 @@ final class TimedRequest implements AutoCloseable {
         }
 
         @Override
+        @SuppressWarnings("ThreadPriorityCheck")
         public int read(byte[] target, int offset, int length) throws IOException {
             if (position == sizeBytes) {
                 return -1;
+            }
+            // Virtual threads are not preempted, and on a fast link an upload never waits for its socket.
+            if (position / YIELD_BYTES != (position + length) / YIELD_BYTES) {
+                Thread.yield();
             }
             return access(() -> {
                 int count = in.read(target, offset, (int) Math.min(length, sizeBytes - position));
