@@ -6,7 +6,9 @@ import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
+import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionAssignment;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
@@ -22,6 +24,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One attempt to capture the whole cluster consistently; {@code docs/internals/backup.md} explains the order of the
@@ -36,11 +39,22 @@ final class BackupCut {
     /** Enough for a leadership transfer, or for the first election of a new partition. */
     private static final int RETRIES = 5;
 
+    /** Each further cut doubles the retries up to this, since a busy cluster may always have an election. */
+    private static final int MAX_RETRIES = 40;
+
     private static final long RETRY_MS = 50;
+
+    /** A topic's records may have moved elsewhere before its deletion, so new cuts are better than leaving it out. */
+    private static final int CUTS_BEFORE_OMISSION = 3;
+
+    private static final int MAX_NAMES = 5;
 
     private final BackupDependencies broker;
     private final RunningJob job;
     private final String id;
+    private final int maxRetries;
+    private final int cutsWithDeletions;
+    private final SortedSet<String> omitted = new TreeSet<>();
     private final SortedSet<Integer> participants = new TreeSet<>();
     private final SortedMap<Integer, List<PartitionAssignment>> captures = new TreeMap<>();
     private MetadataImage image = MetadataImage.EMPTY;
@@ -50,10 +64,16 @@ final class BackupCut {
     private long holdMs;
     private long sizeBytes;
 
-    BackupCut(BackupDependencies broker, RunningJob job) {
+    /** @param previous the last attempt, which has failed */
+    BackupCut(BackupDependencies broker, RunningJob job, @Nullable BackupCut previous) {
         this.broker = broker;
         this.job = job;
         this.id = broker.ids().get().toString();
+        this.maxRetries = previous == null ? RETRIES : Math.min(MAX_RETRIES, 2 * previous.maxRetries);
+        this.cutsWithDeletions = previous == null
+                ? 0
+                : previous.cutsWithDeletions
+                        + (previous.image.partitions().values().stream().anyMatch(this::isDeleted) ? 1 : 0);
     }
 
     /** Checks every leader first, so that an unavailable partition does not delay commits. */
@@ -64,7 +84,7 @@ final class BackupCut {
         timeoutMs = Math.min(
                 MAX_TIMEOUT_MS,
                 MIN_TIMEOUT_MS + TIMEOUT_MS_PER_PARTITION * before.partitions().size());
-        return onLeaders(CutStep.CUT_STEP_CHECK, partitions(before, _ -> true), RETRIES)
+        return onLeaders(CutStep.CUT_STEP_CHECK, partitions(before, _ -> true), maxRetries)
                 .thenCompose(_ -> capture(before));
     }
 
@@ -87,13 +107,14 @@ final class BackupCut {
     }
 
     private CompletableFuture<Void> captureGroups(MetadataImage before) {
-        return onLeaders(CutStep.CUT_STEP_CAPTURE, partitions(before, GroupTopic.NAME::equals), RETRIES);
+        return onLeaders(CutStep.CUT_STEP_CAPTURE, partitions(before, GroupTopic.NAME::equals), maxRetries);
     }
 
     private CompletableFuture<Void> capturePartitions() {
         return job.read().thenCompose(current -> {
             image = current;
-            return onLeaders(CutStep.CUT_STEP_CAPTURE, partitions(image, name -> !TopicName.isInternal(name)), RETRIES);
+            return onLeaders(
+                    CutStep.CUT_STEP_CAPTURE, partitions(image, name -> !TopicName.isInternal(name)), maxRetries);
         });
     }
 
@@ -133,6 +154,32 @@ final class BackupCut {
         return image;
     }
 
+    /** Leaves the partition's topic out, if it has been deleted and deletions keep defeating the cuts. */
+    boolean tryOmit(PartitionAssignment partition) {
+        if (cutsWithDeletions < CUTS_BEFORE_OMISSION || !isDeleted(partition)) {
+            return false;
+        }
+        if (omitted.add(partition.topic())) {
+            image = new ImageBuilder(image)
+                    .apply(new MetadataRecord.TopicDeleted(partition.topicId()))
+                    .image();
+        }
+        return true;
+    }
+
+    private boolean isDeleted(PartitionAssignment partition) {
+        return !TopicName.isInternal(partition.topic())
+                && broker.metadata().image().topic(partition.topicId()) == null;
+    }
+
+    List<String> warnings() {
+        return omitted.isEmpty()
+                ? List.of()
+                : List.of("the backup lacks topics that were deleted while it ran: "
+                        + String.join(", ", omitted.stream().limit(MAX_NAMES).toList())
+                        + (omitted.size() > MAX_NAMES ? " and " + (omitted.size() - MAX_NAMES) + " more" : ""));
+    }
+
     /** By the broker that holds them. */
     SortedMap<Integer, List<PartitionAssignment>> captures() {
         return captures;
@@ -167,6 +214,13 @@ final class BackupCut {
     private CompletableFuture<Void> onLeaders(CutStep step, List<PartitionAssignment> partitions, int retries) {
         SortedMap<Integer, List<PartitionAssignment>> byLeader = new TreeMap<>();
         for (PartitionAssignment partition : partitions) {
+            if (isDeleted(partition)) {
+                if (step == CutStep.CUT_STEP_CHECK || tryOmit(partition)) {
+                    continue;
+                }
+                return Futures.failed(
+                        Failure.of(ErrorReason.NO_LEADER, partition.id() + " was deleted during the cut"));
+            }
             int leaderId = broker.leaders().find(partition.id()) instanceof LeaderLookup.Route.Known known
                     ? known.leader().leaderId()
                     : LeaderAddress.UNKNOWN_ID;

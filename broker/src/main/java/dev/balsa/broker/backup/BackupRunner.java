@@ -110,13 +110,20 @@ final class BackupRunner implements JobRunner {
         return data.thenCompose(result -> {
                     uploaded = result;
                     job.phase("writing the manifest");
-                    return broker.store(ObjectStorage.Pool.CONTROL, store -> writeContents(store, result, own));
+                    return broker.store(ObjectStorage.Pool.CONTROL, store -> writeContents(store, result, own))
+                            .thenCompose(manifest -> commit(manifest, result.cut.warnings()));
                 })
-                // The first manifest stands, so that every controller writes the same bytes.
-                .thenCompose(manifest -> job.update(stored -> stored.hasManifest()
-                        ? stored
-                        : stored.toBuilder().setManifest(manifest).build()))
                 .thenCompose(_ -> publish());
+    }
+
+    /** The first manifest stands, so that every controller writes the same bytes. */
+    private CompletableFuture<Void> commit(BackupManifest manifest, List<String> warnings) {
+        return job.update(stored -> stored.hasManifest()
+                ? stored
+                : stored.toBuilder()
+                        .setManifest(manifest)
+                        .setJob(stored.getJob().toBuilder().addAllWarnings(warnings))
+                        .build());
     }
 
     /** A parent that is gone or damaged only makes the backup a full one. */
@@ -134,7 +141,7 @@ final class BackupRunner implements JobRunner {
 
     private CompletableFuture<Uploaded> cutAndUpload(BackupContents parent) {
         long pauseMs = lastCut == null ? 0 : PAUSE_PER_HOLD * lastCut.holdMs();
-        var cut = new BackupCut(broker, job);
+        var cut = new BackupCut(broker, job, lastCut);
         lastCut = cut;
         return job.delay(pauseMs)
                 .thenCompose(_ -> cut.take())

@@ -42,6 +42,10 @@ final class CutUpload {
     private final Map<Long, UploadedCapture> uploaded;
     private final List<Share> shares = new ArrayList<>();
     private final CompletableFuture<Void> done = new CompletableFuture<>();
+
+    /** The other uploads go on, for the next cut to share. Otherwise frequent losses would starve large partitions. */
+    private final Map<PartitionAssignment, Failure> lost = new LinkedHashMap<>();
+
     private final int totalPartitions;
     private int donePartitions;
 
@@ -67,7 +71,7 @@ final class CutUpload {
         cut.captures().forEach((brokerId, captured) -> shares.add(new Share(brokerId, captured)));
         report();
         shares.forEach(Share::poll);
-        return done.thenApply(_ -> contents());
+        return done.thenCompose(_ -> Futures.of(this::contents));
     }
 
     private void report() {
@@ -83,7 +87,12 @@ final class CutUpload {
         }
     }
 
-    private BackupContents contents() {
+    private BackupContents contents() throws FailureException {
+        for (Map.Entry<PartitionAssignment, Failure> capture : lost.entrySet()) {
+            if (!cut.tryOmit(capture.getKey())) {
+                throw capture.getValue().toException();
+            }
+        }
         BackupContents.Builder contents = BackupContents.newBuilder();
         for (TopicImage topic : cut.image().topics().values()) {
             Stream<UploadedCapture> results = topic.partitions().stream()
@@ -185,7 +194,12 @@ final class CutUpload {
                 PartitionAssignment failed = pending.get(result.getGroupId());
                 if (failed != null) {
                     Failure failure = BackupCut.failure(brokerId, failed, result.getError());
-                    onFailure(failure, failure.reason() == ErrorReason.OBJECT_STORE_UNAVAILABLE);
+                    if (failure.reason() == ErrorReason.LEADERSHIP_LOST) {
+                        pending.remove(result.getGroupId());
+                        lost.put(failed, failure);
+                    } else {
+                        onFailure(failure, failure.reason() == ErrorReason.OBJECT_STORE_UNAVAILABLE);
+                    }
                 }
             }
         }

@@ -159,6 +159,8 @@ public final class RunningJob {
         BackupJob ended = status().toBuilder()
                 .setState(state)
                 .clearPhase()
+                .clearWarnings()
+                .addAllWarnings(stored().getJob().getWarningsList())
                 .setError(shorten(error))
                 .build();
         return update(job -> job.toBuilder().setJob(ended).build(), commands);

@@ -1,5 +1,7 @@
 package dev.balsa.broker.controller;
 
+import dev.balsa.broker.config.BrokerKeys;
+import dev.balsa.broker.config.DynamicOptions;
 import dev.balsa.broker.config.TopicOption;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -112,6 +114,12 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
     private Stream<MetadataRecord> missingPart(MetadataRecord setting) {
         if (setting instanceof MetadataRecord.ConfigsChanged options) {
             SortedMap<String, String> merged = new TreeMap<>(options.configs());
+            // These would let the cluster delete objects that it has from before the restore.
+            merged.remove(DynamicOptions.STORE_TAKEOVER.name());
+            if (image.backups().latest().isPresent()) {
+                merged.remove(BrokerKeys.BACKUP_KEEP.name());
+                merged.remove(BrokerKeys.BACKUP_INTERVAL_MS.name());
+            }
             merged.putAll(image.configs(options.scope()));
             return Stream.of(new MetadataRecord.ConfigsChanged(options.scope(), merged));
         }

@@ -68,6 +68,51 @@ class BackupRunnerTest {
         assertEquals(1, count("RELEASE " + TRANSACTIONS));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"CHECK orders", "CAPTURE orders", "UPLOAD orders"})
+    void aRecreatedTopicIsNotLeftOut(String step) {
+        once(step, () -> cluster.recreateTopic("orders"), false);
+
+        assertEnds(BackupJobState.BACKUP_JOB_STATE_COMPLETE, 2);
+        assertEquals(1, cluster.image.backups().latestBackup().orElseThrow().getTopicCount());
+        assertEquals(List.of(), cluster.newestJob().getWarningsList());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CAPTURE scratch", "UPLOAD scratch"})
+    void topicsThatAreDeletedDuringEveryCutAreLeftOutWithAWarning(String awaited) {
+        cluster.createTopics("scratch");
+        cluster.rejects = step -> {
+            if (step.equals(awaited) || step.equals("CHECK scratch")) {
+                cluster.recreateTopic("scratch");
+            }
+            return false;
+        };
+
+        assertEnds(BackupJobState.BACKUP_JOB_STATE_COMPLETE, 10);
+        assertEquals(1, cluster.image.backups().latestBackup().orElseThrow().getTopicCount());
+        assertTrue(cluster.newestJob().getWarnings(0).contains("scratch"));
+    }
+
+    @Test
+    void laterCutsWaitLongerForElections() {
+        cluster.rejects = step ->
+                step.equals("CAPTURE orders") && cluster.steps.size() - cluster.steps.lastIndexOf("CHECK orders") < 20;
+
+        assertEnds(BackupJobState.BACKUP_JOB_STATE_COMPLETE, 10);
+    }
+
+    @Test
+    void aLostCaptureDoesNotInterruptTheOtherUploads() {
+        for (int i = 0; i < 300; i++) {
+            cluster.createTopics("topic-" + i);
+        }
+        once("UPLOAD orders", () -> {}, true);
+
+        assertEnds(BackupJobState.BACKUP_JOB_STATE_COMPLETE, 1);
+        assertTrue(cluster.steps.indexOf("UPLOAD topic-299") < cluster.steps.indexOf("DISCARD"));
+    }
+
     @Test
     void anUnavailablePartitionNeverDelaysCommitsAndFailsTheJobByName() {
         cluster.createTopics(TRANSACTIONS);

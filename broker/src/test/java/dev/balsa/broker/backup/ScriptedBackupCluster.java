@@ -1,7 +1,6 @@
 package dev.balsa.broker.backup;
 
 import dev.balsa.broker.api.CommonMessages;
-import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.routing.LeaderLookup;
 import dev.balsa.broker.config.ConfigException;
@@ -10,6 +9,7 @@ import dev.balsa.broker.controller.CommandReply;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.Controller;
 import dev.balsa.broker.controller.ControllerCommand;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.FeatureLevel;
@@ -21,6 +21,7 @@ import dev.balsa.broker.metadata.PartitionImage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.replication.time.ClusterTime;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.AdvanceCutRequest;
 import dev.balsa.proto.internal.v1.AdvanceCutResponse;
 import dev.balsa.proto.internal.v1.CaptureToUpload;
@@ -60,6 +61,7 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
     long clockOffsetMs = 1_700_000_000_000L;
 
     private final NavigableMap<Long, List<Runnable>> timers = new TreeMap<>();
+    private final NavigableMap<Long, String> topicOfGroup = new TreeMap<>();
     private final JobSupervisor jobs;
     private final BackupScheduler scheduler;
     private long nanos;
@@ -94,10 +96,17 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
     void createTopics(String... names) {
         for (String name : names) {
             UUID id = broker.ids().get();
+            topicOfGroup.put(image.nextGroupId(), name);
             apply(new MetadataRecord.TopicCreated(name, id, 1, new TreeMap<>()));
             apply(new MetadataRecord.PartitionCreated(
                     id, new PartitionImage(0, new RaftGroupId(image.nextGroupId()), List.of(new ReplicaId(1, id)))));
         }
+    }
+
+    void recreateTopic(String name) {
+        apply(new MetadataRecord.TopicDeleted(
+                Objects.requireNonNull(image.topic(name)).id()));
+        createTopics(name);
     }
 
     /** Returns the backup id. */
@@ -197,11 +206,9 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
     }
 
     private Optional<PartitionError> perform(String step, long group) {
-        steps.add(step + " "
-                + Objects.requireNonNull(image.partition(new RaftGroupId(group)))
-                        .topic());
-        return rejects.test(steps.getLast())
-                ? Optional.of(CommonMessages.toPartitionError(Failures.noLeader("scripted")))
+        steps.add(step + " " + topicOfGroup.get(group));
+        return rejects.test(steps.getLast()) || image.partition(new RaftGroupId(group)) == null
+                ? Optional.of(CommonMessages.toPartitionError(Failure.of(ErrorReason.LEADERSHIP_LOST, "scripted")))
                 : Optional.empty();
     }
 

@@ -34,6 +34,7 @@ import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.security.access.ScramCredential;
 import dev.balsa.broker.security.access.ScramMechanism;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.raft.RaftGroupId;
@@ -43,6 +44,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -592,6 +594,21 @@ class CommandEvaluatorTest {
         assertEquals(Map.of("a", "own", "b", "old"), image.configs(ConfigScope.CLUSTER));
         assertEquals(Map.of("a", "old", "b", "old"), image.configs(ConfigScope.group("g")));
         assertEquals(Map.of(), image.configs(ConfigScope.broker(1)));
+    }
+
+    @Test
+    void restoredOptionsDeleteNoObjectsOfThisCluster() throws Exception {
+        var options = new MetadataRecord.ConfigsChanged(
+                ConfigScope.CLUSTER,
+                new TreeMap<>(Map.of("backup.keep", "1", "backup.interval.ms", "1", "object.store.takeover", "9")));
+        image = new ImageBuilder(image)
+                .apply(new MetadataRecord.FeatureLevelRaised(FeatureLevel.LATEST))
+                .apply(new MetadataRecord.BackupsChanged(
+                        image.backups().withLatest(Optional.of(BackupManifest.getDefaultInstance()))))
+                .image();
+
+        execute(new ControllerCommand.Restore(new RestoreRequest.AddSettings(List.of(options))));
+        assertEquals(Map.of(), image.configs(ConfigScope.CLUSTER));
     }
 
     private ControllerCommand restoreCopy(int partitions) {

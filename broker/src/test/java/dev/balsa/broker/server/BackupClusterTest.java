@@ -97,6 +97,29 @@ class BackupClusterTest extends RecoveryFixture {
         await().until(() -> admin.backups().list().backups().getFirst().scheduled());
     }
 
+    @Test
+    void outlastsADeletedTopicAndAFullBackupEndsInheritedDamage() throws Exception {
+        startCluster(1);
+        admin.createTopic(new NewTopic("scratch", 1, 1));
+        BrokerCalls.produceWithRetry(brokers, 1, "scratch", 0, "x");
+        BackupJob job = startStuckBackup();
+        admin.deleteTopic("scratch");
+        await().until(() -> brokers.broker(1).replicas().all().size() == PARTITIONS);
+        store.setDown(false);
+        assertEquals(0, problems(finish(job)));
+
+        store.contents(ObjectKeys.CLUSTERS).keySet().stream()
+                .filter(key -> key.contains("/1/") && key.endsWith(".entries"))
+                .forEach(key -> store.corrupt(key, 100));
+        assertEquals(1, problems(finish(admin.backups().create())));
+        assertEquals(0, problems(finish(admin.backups().createFull())));
+        assertEquals(0, problems(finish(admin.backups().create())));
+    }
+
+    private int problems(BackupDescription backup) {
+        return admin.backups().verify(backup.backupId(), _ -> {}).problems().size();
+    }
+
     private void startCluster(int size) throws Exception {
         int[] ids = IntStream.rangeClosed(1, size).toArray();
         connect(new LocalBrokers(directory, size, size).objectStore(store), ids);

@@ -11,7 +11,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.backup.restore.RestoreAgent;
+import dev.balsa.broker.cluster.replica.RestoreProgress;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
@@ -38,6 +41,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -191,6 +195,23 @@ class RestoreTest {
 
         complete(single, restore(single, backupId, ""));
         assertContinuesFromTheCut(single);
+    }
+
+    @Test
+    @SuppressWarnings("NullAway") // A report needs no coordinators.
+    void everyFailedReplicaIsReportedAsFailed() {
+        Broker broker = original.broker(1);
+        var failed = new RestoreProgress(new PartitionId("orders", 0), 0, 1, "the disk is full", false);
+        var agent = new RestoreAgent(
+                () -> image(original),
+                broker.replicas(),
+                () -> Collections.nCopies(1_000, failed),
+                null,
+                null,
+                () -> 0);
+
+        assertTrue(agent.progress(0).join().getReplicasList().stream()
+                .noneMatch(replica -> replica.getError().isEmpty()));
     }
 
     @Test

@@ -50,6 +50,10 @@ final class JobWatcher {
                     BackupView.name(job) + " has failed: " + job.error(),
                     "again after correcting the cause; balsa cluster health may show it");
         }
+        // Those of a restore are known, and printed, at its start.
+        if (job.kind() == BackupJob.Kind.BACKUP) {
+            job.warnings().forEach(warning -> terminal.progress("warning: " + warning));
+        }
         return hasEnded;
     }
 

@@ -8,7 +8,7 @@ import java.util.List;
  * @param startTimeMs Unix time
  * @param phase the current step, for display
  * @param error why the job failed or, while it runs, why it is retrying; otherwise empty
- * @param warnings how the result of a restore differs from the original, or is about to
+ * @param warnings how the result differs from the original, or is about to
  */
 public record BackupJob(
         String jobId,

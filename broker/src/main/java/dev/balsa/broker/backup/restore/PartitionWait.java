@@ -96,11 +96,13 @@ final class PartitionWait {
                             .min()
                             .orElse(0));
             for (RestoringReplica replica : replicas) {
-                if (!replica.getError().isEmpty()) {
+                // Only the first errors of a broker have their causes.
+                if (error.isEmpty() && !replica.getError().isEmpty()) {
                     error = id + ": " + replica.getError();
                 }
                 if (replica.getPermanent() && !led.contains(group)) {
-                    throw Failure.of(ErrorReason.OBJECT_CORRUPT, error).toException();
+                    throw Failure.of(ErrorReason.OBJECT_CORRUPT, id + ": " + replica.getError())
+                            .toException();
                 }
             }
         }

@@ -57,8 +57,9 @@ public record RestoreAgent(
                 RestoringReplica.Builder replica = response.addReplicasBuilder()
                         .setGroupId(assignment.partition().group().value())
                         .setDoneShare((double) progress.doneBytes() / Math.max(1, progress.totalBytes()));
-                if (!progress.error().isEmpty() && errors++ < MAX_ERRORS) {
-                    replica.setError(progress.error()).setPermanent(progress.isPermanent());
+                if (!progress.error().isEmpty()) {
+                    replica.setError(errors++ < MAX_ERRORS ? progress.error() : "see the logs of its brokers")
+                            .setPermanent(progress.isPermanent());
                 }
             }
         }
