@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Observes this broker's use of the object store, without sending requests to it. Thread-safe. */
+/** Observes this broker's use of the object store, without waiting for it. Thread-safe. */
 public record ObjectStoreMonitor(
         ObjectStorage objects,
         MetadataSource metadata,
@@ -28,6 +28,7 @@ public record ObjectStoreMonitor(
         boolean isNeeded = intervalMs > 0
                 || !collectorFailure.get().isEmpty()
                 || image.hasTieredTopics()
+                || image.backups().latestBackup().isPresent()
                 || image.backups().running().isPresent();
         if (!isNeeded) {
             return BrokerReport.Store.NORMAL;

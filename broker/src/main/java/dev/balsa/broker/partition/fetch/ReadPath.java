@@ -666,7 +666,12 @@ public final class ReadPath {
                                 } else if (offset < startOffset() || !leadership.isLeader()) {
                                     start();
                                 } else {
-                                    Callbacks.complete(failed, reader.failure(offset, thrown));
+                                    Callbacks.complete(
+                                            failed,
+                                            reader.failure(
+                                                    offset,
+                                                    thrown,
+                                                    () -> reader.search(segment, scan, coldReads.general(), () -> {})));
                                 }
                             }));
                     return;

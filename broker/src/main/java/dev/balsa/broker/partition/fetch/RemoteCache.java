@@ -105,6 +105,10 @@ public final class RemoteCache {
         this.timer = timer;
     }
 
+    MonotonicClock clock() {
+        return clock;
+    }
+
     ObjectKeys keys() {
         return objects.keys();
     }

@@ -16,7 +16,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +28,7 @@ import org.slf4j.LoggerFactory;
 final class RemoteReader {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteReader.class);
     private static final long RETRY_MS = 250;
+    private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** @param download null if there are entries; otherwise the read should be repeated once it completes */
     record Read(List<StoredEntry> entries, @Nullable CompletableFuture<?> download) {}
@@ -32,7 +36,8 @@ final class RemoteReader {
     /** @param range null for the index */
     private record Key(UUID topicId, int partition, RemoteSegment segment, BlockIndex.@Nullable Range range) {}
 
-    private record Corruption(long offset, String message) {}
+    /** @param retry repeats the failed read, on any thread */
+    private record Corruption(long offset, String message, Supplier<CompletableFuture<?>> retry, long checkedNanos) {}
 
     private final RemoteCache cache;
     private final UUID topicId;
@@ -42,7 +47,7 @@ final class RemoteReader {
     private int readAheadBlocks = 1;
 
     private boolean wasCached;
-    private volatile @Nullable Corruption corruption;
+    private final AtomicReference<@Nullable Corruption> corruption = new AtomicReference<>();
 
     RemoteReader(RemoteCache cache, UUID topicId, PartitionId partition) {
         this.cache = cache;
@@ -76,15 +81,16 @@ final class RemoteReader {
             if (fits && nextOffset == range.nextOffset()) {
                 cache.release(download);
             }
-            Corruption known = corruption;
+            Corruption known = corruption.get();
             if (known != null && known.offset() >= offset && known.offset() < nextOffset) {
-                corruption = null;
+                corruption.set(null);
             }
             wasCached = true;
             readAhead(segments, range.nextOffset(), localOffset);
             return new Read(entries, null);
         } catch (ObjectStoreException | CompletionException e) {
-            throw failure(offset, e).toException();
+            RemoteSegment segment = segments.getFirst();
+            throw failure(offset, e, () -> readBatch(segment, offset)).toException();
         }
     }
 
@@ -119,7 +125,7 @@ final class RemoteReader {
     }
 
     /** Returns the error for a failed read, and remembers a missing or corrupt object. */
-    Failure failure(long offset, Throwable thrown) {
+    Failure failure(long offset, Throwable thrown, Supplier<CompletableFuture<?>> retry) {
         Throwable cause = thrown instanceof CompletionException ? Objects.requireNonNull(thrown.getCause()) : thrown;
         String subject = "offset " + offset + " of " + partition + " cannot be read from the object store: ";
         if (cause instanceof ObjectStoreException fault
@@ -128,11 +134,12 @@ final class RemoteReader {
             var found = new Corruption(
                     offset,
                     subject + fault.getMessage()
-                            + "; put a copy of the object back, or give up its records with `balsa topic delete-records`");
-            if (corruption == null) {
+                            + "; put a copy of the object back, or give up its records with `balsa topic delete-records`",
+                    retry,
+                    cache.clock().nanos());
+            if (corruption.getAndSet(found) == null) {
                 LOG.error("{}", found.message());
             }
-            corruption = found;
             return Failure.of(ErrorReason.OBJECT_CORRUPT, found.message());
         }
         if (!(cause instanceof IOException || cause instanceof RejectedExecutionException)) {
@@ -149,10 +156,32 @@ final class RemoteReader {
                 .withRetryAfterMs(RETRY_MS);
     }
 
-    /** Thread-safe. */
+    /** Also repeats the failed read now and then, since no client may ever ask this replica again. Thread-safe. */
     String corruptObject(long logStartOffset) {
-        Corruption known = corruption;
-        return known == null || known.offset() < logStartOffset ? "" : known.message();
+        Corruption known = corruption.get();
+        if (known == null || known.offset() < logStartOffset) {
+            return "";
+        }
+        var checked = new Corruption(
+                known.offset(), known.message(), known.retry(), cache.clock().nanos());
+        if (checked.checkedNanos() - known.checkedNanos() >= RECHECK_NANOS
+                && corruption.compareAndSet(known, checked)) {
+            var _ = known.retry().get().thenRun(() -> corruption.compareAndSet(checked, null));
+        }
+        return known.message();
+    }
+
+    private CompletableFuture<?> readBatch(RemoteSegment segment, long offset) {
+        return index(segment, cache::get)
+                .thenCompose(index ->
+                        cache.get(block(segment, index.from(offset).findFirst().orElseThrow())))
+                .thenApply(block -> {
+                    try {
+                        return block.read(offset, 1);
+                    } catch (ObjectStoreException e) {
+                        throw new CompletionException(e);
+                    }
+                });
     }
 
     private <T extends RemoteCache.Value> CompletableFuture<T> demand(

@@ -151,6 +151,23 @@ class RemoteReadTest {
     }
 
     @Test
+    void aRepairIsNoticedWithoutAnotherFetch() throws Exception {
+        upload(batches(5, 100_000), MIB);
+        store.corrupt(logKey(0), 250_000);
+        assertFails(ErrorReason.OBJECT_CORRUPT, 2);
+        assertTrue(reportLater().contains(logKey(0)));
+        store.corrupt(logKey(0), 250_000);
+        assertEquals("", reportLater());
+    }
+
+    private String reportLater() {
+        fixture.clock.advanceMs(10_000);
+        assertTrue(reader.corruptObject(0).contains(logKey(0)));
+        objects.step();
+        return reader.corruptObject(0);
+    }
+
+    @Test
     void missingTruncatedAndMisplacedObjectsAreCorruptButAnOutageIsRetriable() throws Exception {
         upload(batches(4, 600_000), MIB);
         store.lose(logKey(0));
