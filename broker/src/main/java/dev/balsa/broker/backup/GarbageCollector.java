@@ -59,6 +59,8 @@ public final class GarbageCollector {
     private long countedVersion = -1;
     private long tombstones;
     private long dueNanos;
+    private CompletableFuture<Void> claim = CompletableFuture.completedFuture(null);
+    private long claimCheckedNanos;
     private long claimDueNanos;
     private boolean hasTieredTopics;
     private int failures;
@@ -79,11 +81,18 @@ public final class GarbageCollector {
 
     /** Starts a pass if one is due. */
     public void tick() {
-        if (isRunning || broker.objects().url().isEmpty()) {
+        if (broker.objects().url().isEmpty() || !claim.isDone()) {
             return;
         }
         MetadataImage image = broker.metadata().image();
         int term = broker.controller().leadingTerm();
+        if (isRunning) {
+            // A pass can outlast the probation of a copy, which would take the silence for this cluster's end.
+            if (term != 0 && broker.millisSince(claimCheckedNanos) >= MIN_CLAIM_INTERVAL_MS && !StoreOwnership.isOnProbation(image)) {
+                renewClaimIfDue();
+            }
+            return;
+        }
         if (term == 0 || image.featureLevel() < FeatureLevel.OBJECT_STORAGE) {
             deferred = null;
             emptySinceNanos.clear();
@@ -127,13 +136,20 @@ public final class GarbageCollector {
 
     /** Continues if the claim cannot be written, since a full store depends on deletions. */
     private CompletableFuture<Void> runPass() {
-        var ownership = new StoreOwnership(broker);
-        CompletableFuture<Void> claimed = broker.clock().nanos() - claimDueNanos < 0
-                ? CompletableFuture.completedFuture(null)
-                : ownership.renew().thenRun(() -> claimDueNanos = broker.clock().nanos() + claimIntervalNanos());
-        return claimed.handle((_, _) -> ownership)
+        renewClaimIfDue();
+        CompletableFuture<Void> claimed = claim;
+        return claimed.handle((_, _) -> new StoreOwnership(broker))
                 .thenCompose(StoreOwnership::requireMayDelete)
                 .thenCompose(image -> CompletableFuture.allOf(collectBackups(image), collectTiered(image), claimed));
+    }
+
+    private void renewClaimIfDue() {
+        if (claim.isDone()) {
+            claimCheckedNanos = broker.clock().nanos();
+            claim = claimCheckedNanos - claimDueNanos < 0
+                    ? CompletableFuture.completedFuture(null)
+                    : new StoreOwnership(broker).renew().thenRun(() -> claimDueNanos = broker.clock().nanos() + claimIntervalNanos());
+        }
     }
 
     private long claimIntervalNanos() {

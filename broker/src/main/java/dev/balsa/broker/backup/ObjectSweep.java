@@ -95,31 +95,36 @@ final class ObjectSweep {
                     .running()
                     .map(job -> keys.backupData(job.getJob().getBackupId()))
                     .ifPresent(running -> batch.removeIf(key -> key.startsWith(running)));
-            return readManifests(image.backups())
-                    .thenCompose(contents -> broker.readImage().thenCompose(after -> {
+            return listManifests()
+                    .thenCompose(listed -> broker.readImage().thenCompose(after -> {
                         // A listing is not atomic: it could miss both a new backup and its deleted parent.
-                        boolean isCurrent =
-                                after.backups().revision() == image.backups().revision()
-                                        && after.fenced().equals(basis.fenced());
+                        boolean isCurrent = after.backups().deleted().equals(image.backups().deleted())
+                                && after.fenced().equals(basis.fenced());
                         return isCurrent
-                                ? deleteUnreferenced(batch, contents)
+                                ? readManifests(image.backups(), listed)
                                 : Futures.failed(Failures.noLeader("the metadata has changed meanwhile"));
-                    }));
+                    }))
+                    .thenCompose(contents -> deleteUnreferenced(batch, contents));
         });
+    }
+
+    private CompletableFuture<List<String>> listManifests() {
+        return call(store -> StoredObjects.list(store, ObjectKeys.MANIFESTS + keys.clusterId() + "/").stream()
+                .map(ObjectStore.Listed::key)
+                .filter(key -> key.endsWith(".manifest"))
+                .toList());
     }
 
     /** Returns the contents objects of this cluster's backups. A deleted backup loses its manifest before its data. */
     CompletableFuture<List<StoredObject>> readManifests(BackupState state) {
+        return listManifests().thenCompose(listed -> readManifests(state, listed));
+    }
+
+    private CompletableFuture<List<StoredObject>> readManifests(BackupState state, List<String> listed) {
         Set<String> deleted = state.deleted().stream().map(keys::manifest).collect(Collectors.toSet());
-        return call(store -> StoredObjects.list(store, ObjectKeys.MANIFESTS + keys.clusterId() + "/"))
-                .thenCompose(listed -> each(
-                        listed.stream()
-                                .map(ObjectStore.Listed::key)
-                                .filter(key -> key.endsWith(".manifest"))
-                                .toList(),
-                        key -> deleted.contains(key)
+        return each(listed, key -> deleted.contains(key)
                                 ? delete(key).thenApply(_ -> Optional.<BackupManifest>empty())
-                                : call(store -> Optional.of(StoredObjects.readManifest(store, key)))))
+                                : call(store -> Optional.of(StoredObjects.readManifest(store, key))))
                 .thenApply(stored -> Stream.concat(
                                 stored.stream(),
                                 Stream.of(state.latest(), state.running().map(StoredBackupJob::getManifest)))

@@ -256,6 +256,42 @@ class GarbageCollectorTest {
     }
 
     @Test
+    void collectsWhileBackupsFollowEachOther() throws IOException {
+        String abandoned = put(data("abandoned/chunk")).getKey();
+        int keep = 20;
+        for (int id = 100; id < 200; id++) {
+            start(job("b" + id));
+            complete("b" + id, data("b100/shared"));
+            delete("b" + (id - keep));
+            for (int step = 0; id >= 100 + keep && step < 7; step++) {
+                cluster.collector.tick();
+                objects.step();
+            }
+        }
+
+        assertEquals(List.of(), stored(abandoned));
+        assertEquals(List.of(data("b100/shared")), stored(keys.backupData("b100")));
+    }
+
+    @Test
+    void aLongPassKeepsRenewingTheClaim() throws IOException {
+        cluster.runAfter(0);
+        for (int i = 3; i < 400; i++) {
+            put(segment(TOPIC, 10L * i));
+        }
+        cluster.logStarts = List.of(3_990, 3_990, 3_990);
+        long before = cluster.image.storeClaim().sequence();
+
+        for (int step = 0; step < 100; step++) {
+            clock.advanceMs(INTERVAL_MS / 20);
+            cluster.collector.tick();
+            objects.step();
+        }
+
+        assertTrue(cluster.image.storeClaim().sequence() >= before + 3);
+    }
+
+    @Test
     void aTombstoneOutlastsLateUploadsAndSparesOtherIds() throws IOException {
         String unknown = put(segment(new UUID(2, 2), 0)).getKey();
         for (int i = 0; i < 1_500; i++) {

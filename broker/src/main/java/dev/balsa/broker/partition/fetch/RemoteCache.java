@@ -56,6 +56,7 @@ public final class RemoteCache {
         private long sizeBytes;
         private long arrivedNanos;
         private boolean isWanted;
+        private boolean isIndex;
         private OptionalLong retryNanos = OptionalLong.empty();
 
         Slot(Download<?> download) {
@@ -92,6 +93,8 @@ public final class RemoteCache {
     private final Stage reserved = new Stage();
     private final Stage unread = new Stage();
     private final Stage consumed = new Stage();
+    /** A block cannot be found without its index, which therefore has to outlast the block's wait in the queue. */
+    private final Stage indexes = new Stage();
     private boolean isExpiryScheduled;
 
     /**
@@ -188,7 +191,7 @@ public final class RemoteCache {
     }
 
     synchronized long sizeBytes() {
-        return downloading.bytes + reserved.bytes + unread.bytes + consumed.bytes;
+        return downloading.bytes + reserved.bytes + unread.bytes + consumed.bytes + indexes.bytes;
     }
 
     @SuppressWarnings("unchecked")
@@ -211,6 +214,8 @@ public final class RemoteCache {
         }
         if (unread.slots.contains(slot) || consumed.slots.contains(slot)) {
             slot.moveTo(unread);
+        } else if (indexes.slots.contains(slot)) {
+            slot.moveTo(indexes);
         }
         return slot;
     }
@@ -238,7 +243,7 @@ public final class RemoteCache {
         expireReservations();
         Slot admitted = null;
         if (!queued.slots.isEmpty() && downloading.slots.size() < MAX_DOWNLOADS) {
-            if (downloading.bytes + reserved.bytes < capacityBytes) {
+            if (downloading.bytes + reserved.bytes + indexes.bytes < capacityBytes) {
                 admitted = queued.slots.getFirst();
                 admitted.moveTo(downloading);
             } else if (!isExpiryScheduled) {
@@ -263,7 +268,11 @@ public final class RemoteCache {
     private void expireReservations() {
         while (!reserved.slots.isEmpty()
                 && clock.nanos() - reserved.slots.getFirst().arrivedNanos >= RESERVATION_NANOS) {
-            reserved.slots.getFirst().moveTo(unread);
+            Slot slot = reserved.slots.getFirst();
+            slot.moveTo(slot.isIndex ? indexes : unread);
+        }
+        while (indexes.bytes > capacityBytes / 4) {
+            remove(indexes.slots.getFirst());
         }
     }
 
@@ -288,6 +297,7 @@ public final class RemoteCache {
         slot.moveTo(null);
         slot.sizeBytes = SLOT_BYTES + (value == null ? 0 : value.sizeBytes());
         slot.arrivedNanos = clock.nanos();
+        slot.isIndex = value instanceof BlockIndex;
         slot.moveTo(reserved);
         if (value == null || !value.isIntact()) {
             slot.retryNanos = OptionalLong.of(slot.arrivedNanos + (slot.isWanted ? UNSEEN_FAULT_NANOS : 0));

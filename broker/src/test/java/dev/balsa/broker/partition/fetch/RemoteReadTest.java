@@ -109,6 +109,29 @@ class RemoteReadTest {
     }
 
     @Test
+    void anIndexOutlastsTheWaitForItsBlock() throws Exception {
+        upload(batches(24, 600_000), 3 * MIB / 2);
+        cache = new RemoteCache(objects, 16 * MIB, fixture.clock, objects::schedule);
+        reader = newReader();
+        List<RemoteSegment> waiting = new ArrayList<>(segments);
+
+        for (int step = 0; step < 200; step++) {
+            for (RemoteSegment segment : List.copyOf(waiting)) {
+                long offset = segment.extent().baseOffset();
+                if (reader.read(from(offset), offset, request(offset), MIB).download() == null) {
+                    waiting.remove(segment);
+                }
+            }
+            // A slow store, so that downloads queue for longer than a reservation lasts.
+            fixture.clock.advanceMs(400);
+            objects.step();
+        }
+
+        assertEquals(0, waiting.size());
+        assertEquals(2 * segments.size(), gets);
+    }
+
+    @Test
     void anAbandonedBatchLargerThanTheCacheMakesRoom() throws Exception {
         upload(batches(3, 3 * MIB), 16 * MIB);
         cache = new RemoteCache(objects, 16 * MIB, fixture.clock, objects::schedule);
