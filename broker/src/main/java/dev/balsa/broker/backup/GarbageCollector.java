@@ -88,7 +88,9 @@ public final class GarbageCollector {
         int term = broker.controller().leadingTerm();
         if (isRunning) {
             // A pass can outlast the probation of a copy, which would take the silence for this cluster's end.
-            if (term != 0 && broker.millisSince(claimCheckedNanos) >= MIN_CLAIM_INTERVAL_MS && !StoreOwnership.isOnProbation(image)) {
+            if (term != 0
+                    && broker.millisSince(claimCheckedNanos) >= MIN_CLAIM_INTERVAL_MS
+                    && !StoreOwnership.isOnProbation(image)) {
                 renewClaimIfDue();
             }
             return;
@@ -148,7 +150,9 @@ public final class GarbageCollector {
             claimCheckedNanos = broker.clock().nanos();
             claim = claimCheckedNanos - claimDueNanos < 0
                     ? CompletableFuture.completedFuture(null)
-                    : new StoreOwnership(broker).renew().thenRun(() -> claimDueNanos = broker.clock().nanos() + claimIntervalNanos());
+                    : new StoreOwnership(broker)
+                            .renew()
+                            .thenRun(() -> claimDueNanos = broker.clock().nanos() + claimIntervalNanos());
         }
     }
 

@@ -98,8 +98,9 @@ final class ObjectSweep {
             return listManifests()
                     .thenCompose(listed -> broker.readImage().thenCompose(after -> {
                         // A listing is not atomic: it could miss both a new backup and its deleted parent.
-                        boolean isCurrent = after.backups().deleted().equals(image.backups().deleted())
-                                && after.fenced().equals(basis.fenced());
+                        boolean isCurrent =
+                                after.backups().deleted().equals(image.backups().deleted())
+                                        && after.fenced().equals(basis.fenced());
                         return isCurrent
                                 ? readManifests(image.backups(), listed)
                                 : Futures.failed(Failures.noLeader("the metadata has changed meanwhile"));
@@ -122,7 +123,9 @@ final class ObjectSweep {
 
     private CompletableFuture<List<StoredObject>> readManifests(BackupState state, List<String> listed) {
         Set<String> deleted = state.deleted().stream().map(keys::manifest).collect(Collectors.toSet());
-        return each(listed, key -> deleted.contains(key)
+        return each(
+                        listed,
+                        key -> deleted.contains(key)
                                 ? delete(key).thenApply(_ -> Optional.<BackupManifest>empty())
                                 : call(store -> Optional.of(StoredObjects.readManifest(store, key))))
                 .thenApply(stored -> Stream.concat(

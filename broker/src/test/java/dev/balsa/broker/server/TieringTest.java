@@ -241,10 +241,18 @@ class TieringTest {
         topic.awaitLocalStart(2);
         restartWithout("first", "state", "snapshots");
         eventually(() -> assertTrue(topic.replica(1).corruptObject().contains("has lost its state")));
+        // Broker 1 has to lead, since only it and broker 2 have the last record. It then yields.
+        topic.alter(Map.of("local.retention.bytes", "-2"));
+        topic.moveLeaderTo(2);
+        brokers.kill(3);
+        topic.fillTo(4);
+        brokers.kill(2);
+        brokers.start(3);
+        eventually(() -> assertEquals(3, topic.leader()));
 
         brokers.stop(1);
         Files.move(brokers.directory(1).resolve("state"), directory.resolve("rebuilt-state"));
-        try (Stream<Path> files = Files.list(brokers.directory(2).resolve("snapshots"))) {
+        try (Stream<Path> files = Files.list(brokers.directory(3).resolve("snapshots"))) {
             for (Path file : files.toList()) {
                 Files.write(
                         brokers.directory(1).resolve("snapshots").resolve(file.getFileName()),
@@ -253,7 +261,7 @@ class TieringTest {
         }
         brokers.start(1);
         topic.moveLeaderTo(1);
-        topic.awaitRecords(0, 3);
+        topic.awaitRecords(0, 4);
     }
 
     @Test

@@ -101,6 +101,9 @@ public abstract class FakeLogMaintenance implements PartitionLog {
     }
 
     @Override
+    public void setYieldsLeadership(boolean enabled) {}
+
+    @Override
     public void setSpacePriority(SpacePriority priority) {}
 
     @Override

@@ -98,6 +98,7 @@ public final class ReplicaLog implements PartitionLog {
     final Queue<Long> pinnedOffsets = new ConcurrentLinkedQueue<>();
     volatile long retainedFromIndex = Long.MAX_VALUE;
     private volatile boolean servesReaders = true;
+    private volatile boolean yieldsLeadership;
     volatile long releasedOffset;
     private volatile SpacePriority spacePriority = SpacePriority.NORMAL;
 
@@ -304,7 +305,9 @@ public final class ReplicaLog implements PartitionLog {
 
     @Override
     public DiskState diskState() {
-        DiskState disk = host.disk(spacePriority);
+        DiskState shared = host.disk(spacePriority);
+        DiskState disk =
+                yieldsLeadership ? new DiskState(shared.capacity(), shared.isCorrupt(), /* isSlow= */ true) : shared;
         return segments.corruption().isEmpty()
                         && !corruptionSuspected
                         && !compacted.isCorrupt()
@@ -406,6 +409,11 @@ public final class ReplicaLog implements PartitionLog {
     /** The offset below which segments are not needed, whatever the control entries say. */
     long obsoleteOffset() {
         return Math.max(compacted.endOffset(), requiredCompactedOffset < 0 ? releasedOffset : 0);
+    }
+
+    @Override
+    public void setYieldsLeadership(boolean enabled) {
+        yieldsLeadership = enabled;
     }
 
     @Override

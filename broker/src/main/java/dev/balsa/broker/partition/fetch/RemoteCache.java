@@ -95,6 +95,7 @@ public final class RemoteCache {
     private final Stage consumed = new Stage();
     /** A block cannot be found without its index, which therefore has to outlast the block's wait in the queue. */
     private final Stage indexes = new Stage();
+
     private boolean isExpiryScheduled;
 
     /**

@@ -109,6 +109,7 @@ public final class ReplicaTiering implements RemoteLog {
         RemoteSegments remote = isHalted ? RemoteSegments.NONE : producers.remote();
         if (isLost || remote.lostOffset() > 0) {
             isLost = remote.lostOffset() > 0 && producers.appliedIndex() >= recoveredIndex;
+            replica.log().setYieldsLeadership(isLost);
         }
         if (remote == published) {
             return false;

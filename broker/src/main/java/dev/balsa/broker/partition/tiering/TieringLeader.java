@@ -147,6 +147,14 @@ final class TieringLeader {
             return "a partition that has been compacted cannot be tiered; turn remote.storage.enable off, or copy the"
                     + " records to a new topic";
         }
+        long remoteOffset = replica.producers().remote().endOffset();
+        long firstOffset = replica.logStartOffset().getAsLong();
+        if (remoteOffset > 0 && firstOffset > remoteOffset && replica.log().deletedOffset() < remoteOffset) {
+            // An upload from here would make every replica forget its remote segments.
+            return "the leader lacks the offsets " + remoteOffset + " to " + (firstOffset - 1)
+                    + ", and serves no earlier ones; move the leadership, or give up the records before offset "
+                    + (firstOffset + 1) + " with `balsa topic delete-records`";
+        }
         return plan.lagBytes() > 0 && replica.uploads().isExhausted()
                 ? "uploads have stopped, because the leader "
                         + replica.uploads().limit().describe()

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.objectstore.StoredObjects;
 import dev.balsa.broker.partition.producerstate.RemoteSegments;
+import dev.balsa.broker.replication.retention.RetentionPolicy;
+import dev.balsa.broker.replication.retention.TieringPolicy;
 import dev.balsa.broker.testing.Batches;
 import dev.balsa.broker.testing.ReplicaFixture;
 import dev.balsa.broker.testing.ResultCaptor;
@@ -254,6 +256,19 @@ class RemoteReadTest {
             settle();
             assertEquals(nextOffset, read.get(ReadOutcome.Found.class).nextOffset());
         }
+    }
+
+    @Test
+    void aLeaderWithoutTheRecordsAfterTheRemoteOnesReportsThat() throws Exception {
+        leadWithTieredRecords();
+        fixture.retention.policy(
+                new RetentionPolicy(-1, -1, MIB, 1_000, null, new TieringPolicy(TieringPolicy.Mode.UPLOAD)));
+        fixture.group.log().startOffset(5);
+
+        fixture.clock.advanceMs(1_000);
+        fixture.replica.listener().onTick(fixture.clock.nanos());
+
+        assertTrue(fixture.replica.tiering().error().contains("lacks the offsets 3 to 4"));
     }
 
     private void leadWithTieredRecords() throws IOException {
