@@ -238,7 +238,8 @@ public final class GarbageCollector {
         } else {
             Failure cause = Futures.failure(thrown);
             delayMs = Math.min(delayMs, MIN_RETRY_MS << Math.min(failures++, 20));
-            if (failures >= FAILURES_BEFORE_REPORT && cause.reason() != ErrorReason.NO_LEADER) {
+            // An election may outlast the first retries.
+            if (failures >= FAILURES_BEFORE_REPORT * (cause.reason() == ErrorReason.NO_LEADER ? 2 : 1)) {
                 boolean isNew = failure.isEmpty();
                 failure = "unneeded objects are not being deleted: " + cause.message()
                         + (cause.reason() == ErrorReason.OBJECT_CORRUPT

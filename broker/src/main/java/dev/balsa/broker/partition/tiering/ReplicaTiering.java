@@ -107,9 +107,12 @@ public final class ReplicaTiering implements RemoteLog {
     @SuppressWarnings("ReferenceEquality") // Runs for every commit, and the list can be long.
     private boolean publish() {
         RemoteSegments remote = isHalted ? RemoteSegments.NONE : producers.remote();
-        if (isLost || remote.lostOffset() > 0) {
+        if (!remote.isEmpty() || !published.isEmpty()) {
             isLost = remote.lostOffset() > 0 && producers.appliedIndex() >= recoveredIndex;
-            replica.log().setYieldsLeadership(isLost);
+            // As a leader, a replica that has lost its oldest files would hide all records before them.
+            boolean hasGap = replica.log().startOffset() > remote.endOffset()
+                    && replica.log().deletedOffset() < remote.endOffset();
+            replica.log().setYieldsLeadership(isLost || hasGap);
         }
         if (remote == published) {
             return false;
