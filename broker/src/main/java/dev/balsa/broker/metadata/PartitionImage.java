@@ -60,6 +60,11 @@ public record PartitionImage(
                         Optional.empty());
     }
 
+    /** Whether the replica is a voter that has never been removed: adding it again would have taken further epochs. */
+    public boolean isUnchangedVoter(ReplicaId replica) {
+        return assignmentEpoch == 1 && target.isEmpty() && replicas.contains(replica);
+    }
+
     /** @param placed the current, target and leaving replicas before this change */
     PartitionImage withTarget(List<Integer> brokers, List<ReplicaId> placed) {
         List<ReplicaId> others = new ArrayList<>(placed);

@@ -499,7 +499,8 @@ public final class BrokerSettings {
                 defaults.maxAppendBytes(),
                 defaults.maxInFlightBytes(),
                 defaults.maxUncommittedBytes(),
-                defaults.cacheBytes());
+                defaults.cacheBytes(),
+                defaults.isInitialVoter());
     }
 
     /**

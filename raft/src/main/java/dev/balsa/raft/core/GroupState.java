@@ -125,9 +125,9 @@ final class GroupState {
         return configuration().isVoter(self);
     }
 
-    /** Whether this replica has yet to receive its group's configuration. */
+    /** Whether this replica has yet to receive its group's configuration, and may have been a member before. */
     boolean isUninitialized() {
-        return configuration().equals(Configuration.EMPTY);
+        return configuration().equals(Configuration.EMPTY) && !settings.isInitialVoter();
     }
 
     /**

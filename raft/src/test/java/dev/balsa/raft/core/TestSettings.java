@@ -32,7 +32,8 @@ public final class TestSettings {
                 take(changes, "append", settings.maxAppendBytes()),
                 take(changes, "in-flight", settings.maxInFlightBytes()),
                 take(changes, "uncommitted", settings.maxUncommittedBytes()),
-                take(changes, "cache", settings.cacheBytes()));
+                take(changes, "cache", settings.cacheBytes()),
+                settings.isInitialVoter());
         if (!changes.isEmpty()) {
             throw new IllegalArgumentException("no such settings: " + changes.keySet());
         }

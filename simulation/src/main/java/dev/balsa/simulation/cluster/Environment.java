@@ -127,7 +127,8 @@ public record Environment(
                 /* maxAppendBytes= */ random.pick(List.of(1, 500, 4_000, 64_000)),
                 /* maxInFlightBytes= */ random.pick(List.of(2_000, 8_000, 256_000)),
                 /* maxUncommittedBytes= */ random.pick(List.of(6_000, 30_000, 1_000_000)),
-                /* cacheBytes= */ random.pick(List.of(0, 1_000, 50_000)));
+                /* cacheBytes= */ random.pick(List.of(0, 1_000, 50_000)),
+                /* isInitialVoter= */ false);
     }
 
     private static List<Double> drawClockRates(Randomness random, int nodes) {

@@ -90,8 +90,7 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
         this.dependencies = dependencies;
         this.partitions = new PartitionFactory(
                 dependencies.replicas(), dependencies.partitionSettings(), dependencies.producers());
-        this.restores = new RestoreQueue(
-                dependencies, () -> image, (log, partition) -> start(log, partition.replicas(), lateElection()));
+        this.restores = new RestoreQueue(dependencies, () -> image, this::startRestored);
     }
 
     /** Returns the replicas that are being built from a backup, and are not running yet. Thread-safe. */
@@ -288,15 +287,22 @@ public final class ReplicaLifecycle implements MetadataListener, AutoCloseable {
             throw new IOException("the log store holds " + log.descriptor() + ", which is not a partition log");
         }
         if (!restores.offer(partition)) {
-            start(partition, log.descriptor().initialConfiguration().voters(), nonPreferred);
+            factory(log)
+                    .start(
+                            partition,
+                            raftSettings(log.descriptor().initialConfiguration().voters(), nonPreferred));
         }
     }
 
-    private void start(PartitionLog log, List<ReplicaId> voters, RaftSettings nonPreferred) throws IOException {
+    /** A replica that missed the restore must vote, or its partition would not survive the loss of another. */
+    private void startRestored(PartitionLog log, PartitionImage partition) throws IOException {
+        RaftSettings raft = raftSettings(partition.replicas(), lateElection());
+        factory(log).start(log, partition.isUnchangedVoter(dependencies.self()) ? raft.asInitialVoter() : raft);
+    }
+
+    private RaftSettings raftSettings(List<ReplicaId> voters, RaftSettings nonPreferred) {
         boolean preferred = !voters.isEmpty() && voters.getFirst().equals(dependencies.self());
-        RaftSettings raft =
-                preferred ? dependencies.raftSettings().withFirstElectionTicks(FIRST_ELECTION_TICKS) : nonPreferred;
-        factory(log).start(log, raft);
+        return preferred ? dependencies.raftSettings().withFirstElectionTicks(FIRST_ELECTION_TICKS) : nonPreferred;
     }
 
     private ReplicaFactory factory(@Nullable GroupLog log) {

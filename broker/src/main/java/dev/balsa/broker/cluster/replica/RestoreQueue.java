@@ -105,7 +105,10 @@ final class RestoreQueue {
         boolean hasVoters = !recovered.baseConfiguration().equals(Configuration.EMPTY)
                 || !recovered.configurations().isEmpty();
         PartitionAssignment assignment = image.get().partition(log.descriptor().group());
-        if (hasVoters || (assignment != null && source(assignment.partition()).isEmpty())) {
+        if (hasVoters
+                || (assignment != null
+                        && source(assignment.partition()).isEmpty()
+                        && !assignment.partition().isUnchangedVoter(dependencies.self()))) {
             return false;
         }
         replicas.put(log.descriptor().group(), new Waiting(log));
@@ -180,7 +183,9 @@ final class RestoreQueue {
         if (source.isEmpty() || (replica.restore != null && replica.restore.isComplete())) {
             queued.remove(replica);
             active.remove(replica);
-            if (!replica.isWriting && replica.log.refreshRecovered()) {
+            // Only current metadata can tell that an incomplete replica may vote.
+            boolean isKnown = isCaughtUp || !assignment.partition().isUnchangedVoter(dependencies.self());
+            if (isKnown && !replica.isWriting && replica.log.refreshRecovered()) {
                 start(replica, assignment.partition());
             }
         } else if (replica.restore == null && isCaughtUp) {

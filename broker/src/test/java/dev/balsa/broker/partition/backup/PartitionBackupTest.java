@@ -261,6 +261,29 @@ class PartitionBackupTest {
         assertRestores(cluster.read(SOURCE), cluster.await(cut.upload()));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void replicaThatMissedTheRestoreVotes(boolean hasBegun) throws IOException {
+        PartitionBackupSummary backup = backUpWithEveryKindOfState();
+        cluster.start(2);
+        cluster.create(COPY, backup, 1, 2, 3);
+        cluster.leader(COPY);
+        cluster.stop(2);
+        cluster.store.lose(cluster.describe(backup).getObjectsList().getLast().getKey());
+        if (hasBegun) {
+            cluster.start(3);
+        }
+        cluster.runFor(10_000);
+        assertEquals(Optional.empty(), cluster.findLeader(COPY));
+
+        cluster.commit(new MetadataRecord.RestoreFinished(cluster.topic(COPY).id()));
+        if (!hasBegun) {
+            cluster.start(3);
+        }
+
+        assertEquals(cluster.read(SOURCE), cluster.read(COPY));
+    }
+
     @Test
     void incompleteReplicasElectNoLeader() throws IOException {
         fill(SOURCE, 1);

@@ -259,6 +259,10 @@ final class SteppedCluster implements ObjectStorage {
         return node(id);
     }
 
+    void stop(int id) {
+        nodes.remove(id);
+    }
+
     void runFor(long ms) {
         for (long i = 0; i < ms; i += STEP_MS) {
             clock.advanceMs(STEP_MS);
