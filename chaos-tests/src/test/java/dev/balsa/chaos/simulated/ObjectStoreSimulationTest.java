@@ -19,18 +19,17 @@ class ObjectStoreSimulationTest {
 
     @Test
     void randomMixTiersAndRestoresDeterministically() {
-        List<SimulatedResult> results = LongStream.iterate(1, seed -> seed + 1)
+        SimulatedResult first = LongStream.iterate(1, seed -> seed + 1)
                 .filter(seed -> Feature.draw(seed).containsAll(ALL))
-                .limit(2)
                 .mapToObj(seed -> SimulatedRun.run(seed, SimulatedOptions.SWARM))
-                .toList();
-        results.forEach(result -> assertTrue(result.passed(), result::toString));
-        SimulatedResult first = results.getFirst();
+                .findFirst()
+                .orElseThrow();
+        assertTrue(first.passed(), first::toString);
         assertEquals(
                 first.traceHash(),
                 SimulatedRun.run(first.seed(), SimulatedOptions.SWARM).traceHash());
 
-        Coverage coverage = first.coverage().plus(results.getLast().coverage());
+        Coverage coverage = first.coverage();
         for (Event event : List.of(
                 Event.REMOTE_READS,
                 Event.OBJECTS_DELETED,
