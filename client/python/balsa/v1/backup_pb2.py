@@ -12,7 +12,7 @@ DESCRIPTOR = _pool.Default().AddSerializedFile(
     b"\"\024\n\022ListBackupsRequest"
     b"\"c\n\023ListBackupsResponse\022!\n\abackups\030\001 \003(\v2\020.balsa.v1.Backup\022)\n\bproblems\030\002 \003(\v2\027.balsa.v1.ObjectProblem"
     b"\"-\n\rObjectProblem\022\v\n\003key\030\001 \001(\t\022\017\n\aproblem\030\002 \001(\t"
-    b"\"<\n\023VerifyBackupRequest\022\021\n\tbackup_id\030\001 \001(\t\022\022\n\npage_token\030\002 \001(\t"
+    b"\"P\n\023VerifyBackupRequest\022\021\n\tbackup_id\030\001 \001(\t\022\022\n\npage_token\030\002 \001(\t\022\022\n\nno_forward\030\003 \001(\b"
     b"\"\237\001\n\024VerifyBackupResponse\022)\n\bproblems\030\001 \003(\v2\027.balsa.v1.ObjectProblem\022\027\n\017checked_objects\030\002 \001(\003\022\025\n\rchecked_bytes\030\003 \001(\003\022\023\n\vtotal_bytes\030\004 \001(\003\022\027\n\017next_page_token\030\005 \001(\t"
     b"\"<\n\023DeleteBackupRequest\022\021\n\tbackup_id\030\001 \001(\t\022\022\n\nno_forward\030\002 \001(\b"
     b"\"\026\n\024DeleteBackupResponse"

@@ -71,7 +71,8 @@ class ObjectProblem(_message.Message):
 class VerifyBackupRequest(_message.Message):
     backup_id: str
     page_token: str
-    def __init__(self, *, backup_id: str | None = ..., page_token: str | None = ...) -> None: ...
+    no_forward: bool
+    def __init__(self, *, backup_id: str | None = ..., page_token: str | None = ..., no_forward: bool | None = ...) -> None: ...
 
 class VerifyBackupResponse(_message.Message):
     problems: _containers.RepeatedCompositeFieldContainer[ObjectProblem]

@@ -190,8 +190,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'The last backup of {{ $labels.job }} has failed.'
-          description: 'Run `balsa backup status` for the cause. See docs/guides/backup.md#monitor-backups.'
+          summary: 'A backup, verification or restore of {{ $labels.job }} has failed.'
+          description: 'Run `balsa cluster health` for the cause. See docs/guides/backup.md#monitor-backups.'
 
       - alert: BalsaBackupOverdue
         expr: max by (job) (balsa_backup_overdue and on (job, instance) balsa_controller_active == 1) == 1

@@ -10,6 +10,7 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.BackupManifest;
+import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.ObjectProblem;
 import java.io.IOException;
@@ -67,6 +68,13 @@ record BackupCatalog(BackupDependencies broker) {
 
     CompletableFuture<BackupManifest> read(String key) {
         return broker.store(ObjectStorage.Pool.CONTROL, store -> StoredObjects.readManifest(store, key));
+    }
+
+    CompletableFuture<List<StoredObject>> stillDamaged(Optional<BackupManifest> newest, List<StoredObject> found) {
+        return newest.isEmpty() || found.isEmpty()
+                ? CompletableFuture.completedFuture(List.of())
+                : broker.store(
+                        ObjectStorage.Pool.BACKUP, store -> DamagedObjects.remaining(store, newest.get(), found));
     }
 
     CompletableFuture<String> publish(BackupManifest manifest) {

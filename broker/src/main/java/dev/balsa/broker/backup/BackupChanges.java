@@ -3,7 +3,9 @@ package dev.balsa.broker.backup;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BackupState;
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
@@ -44,11 +46,14 @@ final class BackupChanges {
     static BackupState start(MetadataImage image, BackupJob job, boolean isScheduled, boolean isFull)
             throws FailureException {
         BackupState state = image.backups();
+        // Every backup shares the tiered objects, so a full one does not replace those.
+        boolean isParentDamaged =
+                state.damaged().stream().map(StoredObject::getKey).anyMatch(ObjectKeys::isBackupData);
         return state.started(StoredBackupJob.newBuilder()
                 .setJob(job)
                 .setScheduled(isScheduled)
                 .setParentId(
-                        isFull
+                        isFull || isParentDamaged
                                 ? ""
                                 : state.latestBackup().map(Backup::getBackupId).orElse(""))
                 .setFencedDirectories(image.fenced().size())

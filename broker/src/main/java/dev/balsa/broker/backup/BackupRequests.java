@@ -14,6 +14,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
@@ -29,8 +30,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
-/** Executes the requests of {@code backup.proto}. Any broker lists and verifies; the controller serves the rest. */
+/** Executes the requests of {@code backup.proto}. Those that change or read jobs or findings go to the controller. */
 public final class BackupRequests implements BackupApi.Operations {
     private final BackupDependencies broker;
     private final ControllerRouter controller;
@@ -94,7 +96,7 @@ public final class BackupRequests implements BackupApi.Operations {
     }
 
     @Override
-    public CompletableFuture<VerifyBackupResponse> verify(VerifyBackupRequest request) {
+    public CompletableFuture<VerifyBackupResponse> verify(RequestContext context, VerifyBackupRequest request) {
         return Futures.attempt(() -> {
             var page = new VerificationPage(request.getPageToken(), broker.clock());
             return catalog.locate(request.getBackupId())
@@ -102,7 +104,12 @@ public final class BackupRequests implements BackupApi.Operations {
                     // A backup that was deleted meanwhile is not a damaged one.
                     .thenCompose(response -> response.getProblemsCount() == 0
                             ? CompletableFuture.completedFuture(response)
-                            : catalog.locate(request.getBackupId()).thenApply(_ -> response));
+                            : catalog.locate(request.getBackupId())
+                                    .thenCompose(key ->
+                                            key.equals(broker.objects().keys().manifest(request.getBackupId()))
+                                                    ? recordDamage(context, page.damaged())
+                                                    : CompletableFuture.completedFuture(null))
+                                    .thenApply(_ -> response));
         });
     }
 
@@ -156,6 +163,14 @@ public final class BackupRequests implements BackupApi.Operations {
         var command = new ControllerCommand.ChangeBackups(
                 cancel, List.of(new ControllerCommand.Restore(new RestoreRequest.RollBack())));
         return controller.submit(context, command, context.timeoutNanos()).thenApply(_ -> response.build());
+    }
+
+    private CompletableFuture<CommandResult> recordDamage(RequestContext context, List<StoredObject> found) {
+        return change(
+                context,
+                image -> image.backups()
+                        .withDamaged(Stream.concat(found.stream(), image.backups().damaged().stream())
+                                .toList()));
     }
 
     private CompletableFuture<CommandResult> commitDeletion(RequestContext context, String backupId) {

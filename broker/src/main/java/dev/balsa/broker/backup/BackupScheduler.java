@@ -97,9 +97,11 @@ public final class BackupScheduler {
         return catalog.listOwn()
                 .thenCompose(own -> broker.thread()
                         .inBatches(own.leftovers(), 1, catalog::remove)
-                        .thenCompose(_ -> {
-                            BackupState after =
-                                    pruned(state.withLatest(own.newest(state)), basis.schedule.expired(own.backups()));
+                        .thenCompose(_ -> catalog.stillDamaged(own.newest(state), state.damaged()))
+                        .thenCompose(damaged -> {
+                            BackupState after = pruned(
+                                    state.withLatest(own.newest(state)).withDamaged(damaged),
+                                    basis.schedule.expired(own.backups()));
                             return after.equals(state)
                                     ? CompletableFuture.completedFuture(null)
                                     : change(basis, _ -> after);

@@ -35,6 +35,7 @@ final class VerificationPage {
 
     private final MonotonicClock clock;
     private final VerifyBackupResponse.Builder response = VerifyBackupResponse.newBuilder();
+    private final List<StoredObject> damaged = new ArrayList<>();
     private final CRC32C checksum;
 
     /** 0 for the metadata and the coordinators, followed by one for each partition. */
@@ -59,20 +60,28 @@ final class VerificationPage {
 
     /** @throws IOException if the store fails, which says nothing about the backup */
     VerifyBackupResponse verify(ObjectStore store, String manifestKey) throws IOException {
-        String key = manifestKey;
+        BackupManifest manifest = null;
         try {
-            BackupManifest manifest = StoredObjects.readManifest(store, key);
+            manifest = StoredObjects.readManifest(store, manifestKey);
             response.setTotalBytes(manifest.getBackup().getSizeBytes());
-            key = manifest.getContents().getKey();
             BackupContents contents = StoredObjects.read(store, manifest.getContents(), BackupContents.parser());
             verify(
                     store,
                     BackupRunner.clusterObjects(manifest.getContents(), contents),
                     BackupRunner.partitions(contents));
         } catch (ObjectStoreException e) {
-            response.addProblems(BackupCatalog.problem(key, e));
+            if (manifest == null) {
+                response.addProblems(BackupCatalog.problem(manifestKey, e));
+            } else {
+                report(manifest.getContents(), e);
+            }
         }
         return response.build();
+    }
+
+    /** Returns the objects among the problems of this page, without the manifest. */
+    List<StoredObject> damaged() {
+        return damaged;
     }
 
     private void verify(ObjectStore store, List<StoredObject> first, List<PartitionBackupSummary> partitions)
@@ -137,8 +146,9 @@ final class VerificationPage {
         }
     }
 
-    private void report(StoredObject damaged, ObjectStoreException e) throws ObjectStoreException {
-        response.addProblems(BackupCatalog.problem(damaged.getKey(), e));
+    private void report(StoredObject found, ObjectStoreException e) throws ObjectStoreException {
+        response.addProblems(BackupCatalog.problem(found.getKey(), e));
+        damaged.add(found);
     }
 
     /** {@link CRC32C} cannot be seeded, so this runs it backwards to find the four bytes that have the value. */

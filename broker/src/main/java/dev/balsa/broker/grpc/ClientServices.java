@@ -108,7 +108,7 @@ public final class ClientServices {
         return new ServiceBuilder(BackupServiceGrpc.getServiceDescriptor(), identity)
                 .add(BackupServiceGrpc.getCreateBackupMethod(), forwarder, api::create)
                 .add(BackupServiceGrpc.getListBackupsMethod(), (call, _) -> api.list(call))
-                .add(BackupServiceGrpc.getVerifyBackupMethod(), api::verify)
+                .add(BackupServiceGrpc.getVerifyBackupMethod(), forwarder, api::verify)
                 .add(BackupServiceGrpc.getDeleteBackupMethod(), forwarder, api::delete)
                 .add(BackupServiceGrpc.getRestoreBackupMethod(), forwarder, api::restore)
                 .add(BackupServiceGrpc.getCancelRestoreMethod(), forwarder, (call, _) -> api.cancelRestore(call))

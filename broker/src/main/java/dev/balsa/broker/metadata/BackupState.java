@@ -6,6 +6,7 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.BackupsChanged;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
+import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
 import dev.balsa.proto.v1.BackupJobKind;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param deleted the ids of recently deleted or abandoned backups, whose manifests a delayed upload can bring back
  * @param scheduledAtMs the cluster time from which the schedule's interval counts, or 0
  * @param storeId names the marker of the cluster's object store; empty until a store is marked
+ * @param damaged objects that a verification has found missing or corrupt, and that the newest backup may need
  */
 public record BackupState(
         long revision,
@@ -32,16 +34,20 @@ public record BackupState(
         Optional<BackupManifest> latest,
         List<String> deleted,
         long scheduledAtMs,
-        String storeId) {
-    public static final BackupState INITIAL = new BackupState(0, List.of(), Optional.empty(), List.of(), 0, "");
+        String storeId,
+        List<StoredObject> damaged) {
+    public static final BackupState INITIAL =
+            new BackupState(0, List.of(), Optional.empty(), List.of(), 0, "", List.of());
 
     private static final int MAX_JOBS = 16;
     private static final long RESTORE_RETRY_MS = 500;
     private static final int MAX_DELETED = 256;
+    private static final int MAX_DAMAGED = 16;
 
     public BackupState {
         jobs = List.copyOf(jobs);
         deleted = List.copyOf(deleted);
+        damaged = List.copyOf(damaged);
     }
 
     public Optional<StoredBackupJob> running() {
@@ -116,7 +122,8 @@ public record BackupState(
                             "backup " + job.getJob().getBackupId() + " has been deleted; see `balsa backup list`")
                     .toException();
         }
-        return new BackupState(revision + 1, prepend(job, jobs, MAX_JOBS), latest, deleted, scheduledAtMs, storeId);
+        return new BackupState(
+                revision + 1, prepend(job, jobs, MAX_JOBS), latest, deleted, scheduledAtMs, storeId, damaged);
     }
 
     /** Replaces the job that has the same id. */
@@ -124,28 +131,42 @@ public record BackupState(
         List<StoredBackupJob> after = jobs.stream()
                 .map(job -> job.getJob().getJobId().equals(changed.getJob().getJobId()) ? changed : job)
                 .toList();
-        return new BackupState(revision + 1, after, latest, deleted, scheduledAtMs, storeId);
+        return new BackupState(revision + 1, after, latest, deleted, scheduledAtMs, storeId, damaged);
     }
 
     public BackupState withLatest(Optional<BackupManifest> manifest) {
         return latest.equals(manifest)
                 ? this
-                : new BackupState(revision + 1, jobs, manifest, deleted, scheduledAtMs, storeId);
+                : new BackupState(revision + 1, jobs, manifest, deleted, scheduledAtMs, storeId, damaged);
     }
 
     public BackupState withDeleted(String backupId) {
         return deleted.contains(backupId)
                 ? this
                 : new BackupState(
-                        revision + 1, jobs, latest, prepend(backupId, deleted, MAX_DELETED), scheduledAtMs, storeId);
+                        revision + 1,
+                        jobs,
+                        latest,
+                        prepend(backupId, deleted, MAX_DELETED),
+                        scheduledAtMs,
+                        storeId,
+                        damaged);
     }
 
     public BackupState withScheduledAt(long timeMs) {
-        return new BackupState(revision + 1, jobs, latest, deleted, timeMs, storeId);
+        return new BackupState(revision + 1, jobs, latest, deleted, timeMs, storeId, damaged);
     }
 
     public BackupState withStoreId(String id) {
-        return new BackupState(revision + 1, jobs, latest, deleted, scheduledAtMs, id);
+        return new BackupState(revision + 1, jobs, latest, deleted, scheduledAtMs, id, damaged);
+    }
+
+    /** Keeps only the first few, which suffice to tell that a backup is damaged. */
+    public BackupState withDamaged(List<StoredObject> objects) {
+        List<StoredObject> kept = objects.stream().distinct().limit(MAX_DAMAGED).toList();
+        return kept.equals(damaged)
+                ? this
+                : new BackupState(revision + 1, jobs, latest, deleted, scheduledAtMs, storeId, kept);
     }
 
     static BackupState of(BackupsChanged message) {
@@ -155,7 +176,8 @@ public record BackupState(
                 message.hasLatest() ? Optional.of(message.getLatest()) : Optional.empty(),
                 message.getDeletedList(),
                 message.getScheduledAtMs(),
-                message.getStoreId());
+                message.getStoreId(),
+                message.getDamagedList());
     }
 
     BackupsChanged toMessage() {
@@ -163,6 +185,7 @@ public record BackupState(
                 .setRevision(revision)
                 .addAllJobs(jobs)
                 .addAllDeleted(deleted)
+                .addAllDamaged(damaged)
                 .setScheduledAtMs(scheduledAtMs)
                 .setStoreId(storeId);
         latest.ifPresent(message::setLatest);

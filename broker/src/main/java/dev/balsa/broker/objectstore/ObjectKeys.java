@@ -15,6 +15,7 @@ public record ObjectKeys(String clusterId) {
     /** All other objects, by cluster. */
     public static final String CLUSTERS = "clusters/";
 
+    private static final String BACKUP_DATA = "/backup-data/";
     private static final Pattern SEGMENT = Pattern.compile(
             "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})/(\\d{1,9})/\\d{20}-(00\\d{18})-[-0-9a-f]+\\.(?:log|idx)");
 
@@ -32,13 +33,18 @@ public record ObjectKeys(String clusterId) {
                 : Optional.empty();
     }
 
+    /** Whether a backup has uploaded the object, as opposed to a tiered partition. */
+    public static boolean isBackupData(String key) {
+        return key.contains(BACKUP_DATA);
+    }
+
     public String manifest(String backupId) {
         return MANIFESTS + clusterId + "/" + backupId + ".manifest";
     }
 
     /** The prefix of everything that backups upload, except their manifests. */
     public String backupData() {
-        return CLUSTERS + clusterId + "/backup-data/";
+        return CLUSTERS + clusterId + BACKUP_DATA;
     }
 
     /** The prefix of what one backup uploads. Later backups may refer to these objects. */

@@ -16,6 +16,7 @@ import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.CreateBackupRequest;
 import dev.balsa.proto.v1.FindTransactionCoordinatorRequest;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
+import dev.balsa.proto.v1.VerifyBackupRequest;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.testing.MemoryObjectStore;
 import java.nio.file.Path;
@@ -45,10 +46,8 @@ class BackupClusterTest extends RecoveryFixture {
                         .setTransactionalId("writer")
                         .build());
         BackupJob job = startStuckBackup();
-        int controller = Objects.requireNonNull(brokers.broker(1).leaderships().leadership(RaftGroupId.METADATA))
-                .brokerId();
 
-        kill(controller);
+        kill(controller());
         store.setDown(false);
 
         BackupDescription backup = finish(job);
@@ -108,12 +107,49 @@ class BackupClusterTest extends RecoveryFixture {
         store.setDown(false);
         assertEquals(0, problems(finish(job)));
 
+        corruptOneChunk();
+        BackupDescription inheriting = finish(admin.backups().create());
+        assertEquals(0, problems(finish(admin.backups().createFull())));
+        assertEquals(1, problems(inheriting));
+        await().until(() -> !warnsOfDamage());
+        assertEquals(0, problems(finish(admin.backups().create())));
+    }
+
+    @Test
+    void warnsOfVerifiedDamageUntilTheNextBackupReplacesIt() throws Exception {
+        startCluster(3);
+        BackupDescription first = finish(admin.backups().create());
+        corruptOneChunk();
+
+        int follower = controller() % 3 + 1;
+        var request = VerifyBackupRequest.newBuilder().setBackupId(first.backupId());
+        do {
+            request.setPageToken(BackupServiceGrpc.newBlockingStub(brokers.channel(follower))
+                    .verifyBackup(request.build())
+                    .getNextPageToken());
+        } while (!request.getPageToken().isEmpty());
+        kill(controller());
+        await().until(this::warnsOfDamage);
+
+        assertEquals(0, problems(finish(admin.backups().create())));
+        await().until(() -> !warnsOfDamage());
+        assertTrue(finish(admin.backups().create()).uploadedBytes() < first.uploadedBytes() / 10);
+    }
+
+    private boolean warnsOfDamage() {
+        return admin.describeCluster().warnings().stream()
+                .anyMatch(warning -> warning.message().contains("verification"));
+    }
+
+    private void corruptOneChunk() {
         store.contents(ObjectKeys.CLUSTERS).keySet().stream()
                 .filter(key -> key.contains("/1/") && key.endsWith(".entries"))
                 .forEach(key -> store.corrupt(key, 100));
-        assertEquals(1, problems(finish(admin.backups().create())));
-        assertEquals(0, problems(finish(admin.backups().createFull())));
-        assertEquals(0, problems(finish(admin.backups().create())));
+    }
+
+    private int controller() {
+        return Objects.requireNonNull(brokers.broker(1).leaderships().leadership(RaftGroupId.METADATA))
+                .brokerId();
     }
 
     private int problems(BackupDescription backup) {

@@ -19,7 +19,7 @@ final class CreateCommand extends AdminCommand {
     @Mixin
     private Waiting waiting = new Waiting(BackupView.STATUS_COMMAND);
 
-    @Option(names = "--full", description = "Upload all local data again, for example after verify found a problem.")
+    @Option(names = "--full", description = "Upload all local data again, instead of sharing earlier objects.")
     private boolean full;
 
     @Override

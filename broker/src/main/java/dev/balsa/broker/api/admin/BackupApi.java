@@ -38,7 +38,7 @@ public final class BackupApi {
 
         CompletableFuture<ListBackupsResponse> list();
 
-        CompletableFuture<VerifyBackupResponse> verify(VerifyBackupRequest request);
+        CompletableFuture<VerifyBackupResponse> verify(RequestContext context, VerifyBackupRequest request);
 
         CompletableFuture<Void> delete(RequestContext context, String backupId);
 
@@ -74,7 +74,7 @@ public final class BackupApi {
     public CompletableFuture<VerifyBackupResponse> verify(RequestContext context, VerifyBackupRequest request) {
         return access.ifAllowed(context, AclOperation.ALTER, Resource.CLUSTER, () -> {
             checkBackupId(request.getBackupId());
-            return operations.verify(request);
+            return operations.verify(context, request);
         });
     }
 

@@ -1,6 +1,7 @@
 package dev.balsa.broker.cluster.health;
 
 import dev.balsa.broker.metadata.BackupState;
+import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.proto.internal.v1.StoredBackupJob;
 import dev.balsa.proto.v1.Backup;
 import dev.balsa.proto.v1.BackupJob;
@@ -15,13 +16,42 @@ public record BackupHealth(BackupState state) {
     /** Keeps a short interval from being missed by every failover. */
     private static final long GRACE_MS = Duration.ofMinutes(5).toMillis();
 
-    /** Returns the most recent backup that ended by itself, if it failed. */
-    public Optional<BackupJob> failure() {
-        return backups()
-                .filter(job -> job.getState() != BackupJobState.BACKUP_JOB_STATE_RUNNING)
-                .filter(job -> !job.getError().startsWith("cancelled"))
+    /** Describes a failed restore of the cluster, a failed backup or a damaged one, with the remedy. */
+    public Optional<String> failure() {
+        return failedRestore().or(this::failedBackup).or(this::damage);
+    }
+
+    /** The cluster serves clients again, but without the data that they expect. */
+    private Optional<String> failedRestore() {
+        return state.jobs().stream()
+                .filter(job -> !job.getScheduled())
+                .map(StoredBackupJob::getJob)
                 .findFirst()
-                .filter(job -> job.getState() == BackupJobState.BACKUP_JOB_STATE_FAILED);
+                .filter(job -> job.getKind() == BackupJobKind.BACKUP_JOB_KIND_RESTORE_CLUSTER)
+                .filter(job -> job.getState() == BackupJobState.BACKUP_JOB_STATE_FAILED && !isCancelled(job))
+                .map(job -> "the restore of backup " + job.getBackupId() + " has failed (" + job.getError()
+                        + "); restore again, or keep the cluster as it is with `balsa backup create`");
+    }
+
+    private Optional<String> failedBackup() {
+        return backups()
+                .filter(job -> job.getState() != BackupJobState.BACKUP_JOB_STATE_RUNNING && !isCancelled(job))
+                .findFirst()
+                .filter(job -> job.getState() == BackupJobState.BACKUP_JOB_STATE_FAILED)
+                .map(job -> "backup " + job.getBackupId() + " has failed (" + job.getError()
+                        + "); correct the cause and run `balsa backup create`");
+    }
+
+    private Optional<String> damage() {
+        return state.damaged().stream()
+                .findFirst()
+                .map(object -> "a backup has failed its verification: " + object.getKey() + " is missing or corrupt; "
+                        + (ObjectKeys.isBackupData(object.getKey()) ? "" : "put it back or delete its records, and ")
+                        + "run `balsa backup create`");
+    }
+
+    private static boolean isCancelled(BackupJob job) {
+        return job.getError().startsWith("cancelled");
     }
 
     /** Returns whether two intervals have passed since the newest backup or, without one, since the first attempt. */

@@ -29,12 +29,7 @@ final class ObjectStoreFindings {
             List<PartitionHealth> partitions) {
         reports.forEach(this::addBroker);
         addUploads(partitions);
-        new BackupHealth(backups)
-                .failure()
-                .ifPresent(job -> warn(
-                        Kind.BACKUP_FAILED,
-                        "backup " + job.getBackupId() + " has failed (" + job.getError()
-                                + "); correct the cause and run `balsa backup create`"));
+        new BackupHealth(backups).failure().ifPresent(message -> warn(Kind.BACKUP_FAILED, message));
         BrokerReport controller = reports.get(controllerId);
         if (controller != null && controller.store().isBackupOverdue()) {
             warn(

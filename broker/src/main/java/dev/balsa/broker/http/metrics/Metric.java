@@ -100,7 +100,7 @@ public enum Metric {
             Type.GAUGE, "The longest time that a closed segment has been waiting for this broker to upload it."),
     TIERED_CORRUPT_REPLICAS(Type.GAUGE, "Replicas whose reads have met a missing or corrupt object."),
     BACKUP_AGE_SECONDS(Type.GAUGE, "Time since the cut of the cluster's newest backup. +Inf if it has none."),
-    BACKUP_FAILED(Type.GAUGE, "1 from a failed backup until the next one completes."),
+    BACKUP_FAILED(Type.GAUGE, "1 if the last backup has failed or is damaged, or a restore of the cluster has failed."),
     BACKUP_OVERDUE(Type.GAUGE, "1 if no backup has completed for twice backup.interval.ms plus five minutes."),
     CLOCK_SKEW_SECONDS(
             Type.GAUGE, "How far the system clock is ahead of the majority of the nodes; negative if it is behind."),

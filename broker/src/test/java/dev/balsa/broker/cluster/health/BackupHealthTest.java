@@ -44,6 +44,20 @@ class BackupHealthTest {
     }
 
     @Test
+    void failedRestoreLastsUntilAnOperatorStartsAnotherJob() throws FailureException {
+        var restore = StoredBackupJob.newBuilder();
+        restore.getJobBuilder()
+                .setJobId("restore")
+                .setKind(BackupJobKind.BACKUP_JOB_KIND_RESTORE_CLUSTER)
+                .setState(BackupJobState.BACKUP_JOB_STATE_FAILED);
+        state = state.started(restore.build())
+                .started(StoredBackupJob.newBuilder().setScheduled(true).build());
+
+        assertTrue(new BackupHealth(state).failure().isPresent());
+        assertFalse(hasFailure(1, BackupJobState.BACKUP_JOB_STATE_COMPLETE, ""));
+    }
+
+    @Test
     void onlyACompleteBackupPostponesTheDeadline() throws FailureException {
         assertFalse(new BackupHealth(state).isOverdue(HOUR, 100 * HOUR));
         assertFalse(after(HOUR, BackupJobState.BACKUP_JOB_STATE_FAILED, "").isOverdue(HOUR, 3 * HOUR));
