@@ -145,6 +145,31 @@ class DiskFullTest {
     }
 
     @Test
+    void startsOnFullDiskAfterRestartsHaveUsedUpTheSpares() throws IOException {
+        var current = log;
+        for (int term = 2; term <= 12; term++) {
+            fixture.writer().append(current, fixture.vote(term));
+            fixture.store().stepJournal();
+            fixture.store().stepJournal();
+            fixture.disk = fixture.disk.afterPowerCut(new PowerCut(4096, PowerCut.Style.NOTHING), fixture.random);
+            if (term == 12) {
+                fixture.disk.delete(RESERVE);
+                fixture.disk.limitBytes(used(fixture.disk) + 40_000);
+            }
+            fixture.open();
+            current = fixture.log(1);
+        }
+        assertEquals(12, fixture.log(1).recovered().hardState().term());
+
+        fixture.writer().append(current, fixture.vote(13));
+        fixture.runUntilIdle();
+        assertNull(fixture.store().failure());
+        fixture.disk = fixture.disk.afterPowerCut(new PowerCut(4096, PowerCut.Style.NOTHING), fixture.random);
+        fixture.open();
+        assertEquals(13, fixture.log(1).recovered().hardState().term());
+    }
+
+    @Test
     void startsOnFullDiskUsingReserve() throws IOException {
         for (int i = 1; i <= 15; i++) {
             fixture.writer().append(log, fixture.write(fixture.data(i, 3_000)));

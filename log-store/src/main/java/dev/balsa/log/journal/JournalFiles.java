@@ -85,6 +85,25 @@ final class JournalFiles {
     }
 
     /**
+     * Like {@link #take}, but creates a smaller file on a full disk. Every start uses up a file, so restarts in quick
+     * succession can leave no spare, and the disk's reserve can be smaller than a file.
+     */
+    JournalFile takeAtStartup(long firstLsn, int minBlocks) throws IOException {
+        try {
+            return take(firstLsn, minBlocks);
+        } catch (IOException e) {
+            if (!DiskFull.isCauseOf(e) || minBlocks >= blocksPerFile) {
+                throw e;
+            }
+            // The other half is for the checkpoint that frees the older files.
+            int blocks = Math.clamp(io.usableBytes(directory) / 2 / JournalBlock.BYTES, minBlocks, blocksPerFile);
+            JournalFile small = create("extra", blocks, this::allocateGeneration);
+            addLive(small, firstLsn);
+            return small;
+        }
+    }
+
+    /**
      * A large file replaces a spare and inherits its generation, so that the later spares stay usable. On a full disk
      * it takes the space of further spares.
      */
