@@ -123,7 +123,7 @@ final class Mutants {
                     LOG + "replica/SegmentState.java",
                     HistoryProbe.class,
                     List.of(new Edit(
-                            "startOffset, log.retainedFromIndex, bounds.baseOffset()",
+                            "unpinned(startOffset), log.retainedFromIndex, bounds.baseOffset()",
                             "log.segments.control().logStartOffset(), log.retainedFromIndex, Long.MAX_VALUE"))),
             new Mutant(
                     "term-lost-on-log-reset",
