@@ -356,6 +356,8 @@ test('a search finds one record among five million, and links to it', async () =
   const value = Buffer.from('{"order":8812,"status":"Refund requested","amount":"41.90"}');
   const offset = await produce({ key: Buffer.from('customer-77'), value, timestampMs }, 'events', 7);
 
+  await open('topics');
+  await click('events', 'link');
   for (const inputs of [
     { 'Exact key': 'customer-77' },
     { 'From (local time)': '2020-02-03T04:05:06', To: '2020-02-03T04:05:06' },
