@@ -154,7 +154,8 @@ class DiskFullTest {
             fixture.disk = fixture.disk.afterPowerCut(new PowerCut(4096, PowerCut.Style.NOTHING), fixture.random);
             if (term == 12) {
                 fixture.disk.delete(RESERVE);
-                fixture.disk.limitBytes(used(fixture.disk) + 40_000);
+                // The first small file cannot hold the checkpoint, which needs another.
+                fixture.disk.limitBytes(used(fixture.disk) + 30_000);
             }
             fixture.open();
             current = fixture.log(1);

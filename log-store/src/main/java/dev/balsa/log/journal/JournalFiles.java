@@ -78,28 +78,26 @@ final class JournalFiles {
     JournalFile take(long firstLsn, int minBlocks) throws IOException {
         JournalFile file = minBlocks > blocksPerFile ? createLarge(minBlocks) : takeSpare();
         if (file == null) {
-            file = create("extra", blocksPerFile, this::allocateGeneration);
+            file = createExtra(minBlocks);
         }
         addLive(file, firstLsn);
         return file;
     }
 
     /**
-     * Like {@link #take}, but creates a smaller file on a full disk. Every start uses up a file, so restarts in quick
+     * Creates a regular file, or a smaller one on a full disk. Every start uses up a file, so restarts in quick
      * succession can leave no spare, and the disk's reserve can be smaller than a file.
      */
-    JournalFile takeAtStartup(long firstLsn, int minBlocks) throws IOException {
+    private JournalFile createExtra(int minBlocks) throws IOException {
         try {
-            return take(firstLsn, minBlocks);
+            return create("extra", blocksPerFile, this::allocateGeneration);
         } catch (IOException e) {
-            if (!DiskFull.isCauseOf(e) || minBlocks >= blocksPerFile) {
+            if (!DiskFull.isCauseOf(e)) {
                 throw e;
             }
             // The other half is for the checkpoint that frees the older files.
             int blocks = Math.clamp(io.usableBytes(directory) / 2 / JournalBlock.BYTES, minBlocks, blocksPerFile);
-            JournalFile small = create("extra", blocks, this::allocateGeneration);
-            addLive(small, firstLsn);
-            return small;
+            return create("extra", blocks, this::allocateGeneration);
         }
     }
 

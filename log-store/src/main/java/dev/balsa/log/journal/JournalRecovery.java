@@ -240,7 +240,7 @@ public final class JournalRecovery implements AutoCloseable {
                 : unproven.getFirst().lsn();
         int unprovenBlocks =
                 unproven.stream().mapToInt(frame -> frame.header().blockCount()).sum();
-        JournalFile fresh = files.takeAtStartup(lsn, unprovenBlocks + 1);
+        JournalFile fresh = files.take(lsn, unprovenBlocks + 1);
         int block = 0;
         long[] groups = NO_GROUPS;
         for (ScannedFrame frame : unproven) {
