@@ -3,6 +3,7 @@ package dev.balsa.chaos.workload;
 import dev.balsa.chaos.history.HistoryEvent;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -29,6 +30,7 @@ public final class BackupLoad {
     private final WorkloadContext main;
     private final List<Source> sources = new CopyOnWriteArrayList<>();
     private final Map<String, Long> beganMs = new ConcurrentHashMap<>();
+    private final Set<String> markedDamaged = ConcurrentHashMap.newKeySet();
     private final AtomicInteger racingTurns = new AtomicInteger();
 
     /** @param nowMs the clock of {@link ClientProcess#nowMs} */
@@ -82,6 +84,13 @@ public final class BackupLoad {
                 }
             }
         };
+    }
+
+    /** Reports an object that the cluster's metadata lists as damaged. Each key counts once. */
+    public void onMarkedDamaged(String key) {
+        if (markedDamaged.add(key)) {
+            coverage.count(Coverage.Event.OBJECTS_MARKED_DAMAGED);
+        }
     }
 
     void startRace() {

@@ -21,18 +21,21 @@ import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.VerifyBackupRequest;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.Consumer;
 
 /** Takes, schedules, cancels, verifies and deletes backups, and restores their topics under new names. */
 public final class BackupOperator extends ScriptedClient {
     private final BackupLoad load;
-    private final Set<String> listed = new HashSet<>();
+    private final SequencedSet<String> listed = new LinkedHashSet<>();
     private final Set<String> deleted = new HashSet<>();
     private List<Backup> backups = List.of();
     private long lastStatusMs = Long.MIN_VALUE;
     private int requests;
+    private boolean hasListingProblems;
     private boolean isFinishing;
     private boolean isLastRound;
     private boolean isDone;
@@ -68,6 +71,9 @@ public final class BackupOperator extends ScriptedClient {
         int choice = random.between(0, 9);
         if (isFinishing) {
             schedule(0, this::lastRound);
+        } else if (hasListingProblems && !listed.isEmpty()) {
+            // The store is damaging responses, which a verification would rarely meet by chance.
+            verify(List.of(listed.getLast()), "", this::next);
         } else if (backups.isEmpty() || choice < 4) {
             create(this::next);
         } else if (choice < 7) {
@@ -112,6 +118,7 @@ public final class BackupOperator extends ScriptedClient {
     private void list(Runnable then) {
         ask(BackupServiceGrpc.getListBackupsMethod(), ListBackupsRequest.getDefaultInstance(), response -> {
             backups = response.getBackupsList();
+            hasListingProblems = response.getProblemsCount() > 0;
             for (Backup backup : backups) {
                 if (listed.add(backup.getBackupId())) {
                     load.coverage.count(

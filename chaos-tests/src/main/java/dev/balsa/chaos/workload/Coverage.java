@@ -19,6 +19,7 @@ public final class Coverage {
         SCHEDULED_BACKUPS,
         BACKUPS_DELETED,
         BACKUPS_VERIFIED,
+        OBJECTS_MARKED_DAMAGED,
         JOBS_FAILED,
         TOPIC_RESTORES,
         CLUSTER_RESTORES,

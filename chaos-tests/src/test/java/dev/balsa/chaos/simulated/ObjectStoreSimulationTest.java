@@ -2,10 +2,17 @@ package dev.balsa.chaos.simulated;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
+import dev.balsa.chaos.plan.Fault;
+import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.Feature;
+import dev.balsa.chaos.plan.Plan;
+import dev.balsa.chaos.plan.PlannedFault;
+import dev.balsa.chaos.plan.Target;
 import dev.balsa.chaos.workload.Coverage;
 import dev.balsa.chaos.workload.Coverage.Event;
+import dev.balsa.chaos.workload.LoadKind;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -16,6 +23,21 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class ObjectStoreSimulationTest {
     private static final Set<Feature> ALL = EnumSet.range(Feature.TIERING, Feature.CLUSTER_RESTORE);
+
+    @Test
+    @Tag("full")
+    void verificationMarksObjectsThatTheStoreDamages() {
+        var damage = new PlannedFault(1, 4_000, 11_000, Fault.of(FaultKind.STORE_DAMAGE, 30), new Target.All());
+        SimulatedOptions options = SimulatedOptions.SWARM.withLoad(LoadKind.BACKUPS).withBrokers(3);
+        for (long seed = 1; seed <= 10; seed++) {
+            SimulatedResult result = SimulatedRun.run(seed, options.withPlan(new Plan(seed, 15_000, List.of(damage))));
+            assertTrue(result.passed(), result::toString);
+            if (result.coverage().get(Event.OBJECTS_MARKED_DAMAGED) > 0) {
+                return;
+            }
+        }
+        fail("no run marked an object as damaged");
+    }
 
     @Test
     void randomMixTiersAndRestoresDeterministically() {
