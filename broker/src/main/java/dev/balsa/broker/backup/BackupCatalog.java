@@ -12,6 +12,7 @@ import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.BackupManifest;
 import dev.balsa.proto.internal.v1.StoredObject;
 import dev.balsa.proto.v1.Backup;
+import dev.balsa.proto.v1.BackupJobState;
 import dev.balsa.proto.v1.ObjectProblem;
 import java.io.IOException;
 import java.util.Comparator;
@@ -32,6 +33,17 @@ record BackupCatalog(BackupDependencies broker) {
             return backups.stream()
                     .filter(manifest -> manifest.getBackup().getBackupId().equals(backupId))
                     .findFirst();
+        }
+
+        /** Whether the manifest of the last completed backup is among the problems. */
+        boolean isLastUnreadable(BackupState state) {
+            return state.jobs().stream()
+                    .filter(job ->
+                            !job.hasRestore() && job.getJob().getState() == BackupJobState.BACKUP_JOB_STATE_COMPLETE)
+                    .map(job -> job.getJob().getBackupId())
+                    .filter(id -> !state.deleted().contains(id))
+                    .limit(1)
+                    .anyMatch(id -> problems.stream().anyMatch(problem -> id.equals(backupId(problem.getKey()))));
         }
 
         Optional<BackupManifest> newest(BackupState state) {
@@ -70,7 +82,13 @@ record BackupCatalog(BackupDependencies broker) {
         return broker.store(ObjectStorage.Pool.CONTROL, store -> StoredObjects.readManifest(store, key));
     }
 
-    CompletableFuture<List<StoredObject>> stillDamaged(Optional<BackupManifest> newest, List<StoredObject> found) {
+    CompletableFuture<List<StoredObject>> stillDamaged(Listing own, BackupState state) {
+        List<StoredObject> found = state.damaged();
+        if (own.isLastUnreadable(state)) {
+            // It may be the newest backup again after the next listing.
+            return CompletableFuture.completedFuture(found);
+        }
+        Optional<BackupManifest> newest = own.newest(state);
         return newest.isEmpty() || found.isEmpty()
                 ? CompletableFuture.completedFuture(List.of())
                 : broker.store(

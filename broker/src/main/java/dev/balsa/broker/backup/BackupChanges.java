@@ -13,7 +13,9 @@ import dev.balsa.proto.v1.BackupJobState;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
 
@@ -88,9 +90,19 @@ final class BackupChanges {
             state.requireIdle();
         }
         BackupState after = state.withDeleted(backupId);
-        boolean isLatest = state.latestBackup()
+        return isLatest(state, backupId) ? after.withLatest(own.newest(after)) : after;
+    }
+
+    /** The list is bounded, and the findings in an older backup must not displace those in the newest. */
+    static BackupState addDamage(BackupState state, String backupId, List<StoredObject> found) {
+        List<StoredObject> damaged = new ArrayList<>(state.damaged());
+        damaged.addAll(isLatest(state, backupId) ? 0 : damaged.size(), found);
+        return state.withDamaged(damaged);
+    }
+
+    private static boolean isLatest(BackupState state, String backupId) {
+        return state.latestBackup()
                 .filter(latest -> latest.getBackupId().equals(backupId))
                 .isPresent();
-        return isLatest ? after.withLatest(own.newest(after)) : after;
     }
 }

@@ -30,7 +30,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /** Executes the requests of {@code backup.proto}. Those that change or read jobs or findings go to the controller. */
 public final class BackupRequests implements BackupApi.Operations {
@@ -107,7 +106,7 @@ public final class BackupRequests implements BackupApi.Operations {
                             : catalog.locate(request.getBackupId())
                                     .thenCompose(key ->
                                             key.equals(broker.objects().keys().manifest(request.getBackupId()))
-                                                    ? recordDamage(context, page.damaged())
+                                                    ? recordDamage(context, request.getBackupId(), page.damaged())
                                                     : CompletableFuture.completedFuture(null))
                                     .thenApply(_ -> response));
         });
@@ -165,12 +164,9 @@ public final class BackupRequests implements BackupApi.Operations {
         return controller.submit(context, command, context.timeoutNanos()).thenApply(_ -> response.build());
     }
 
-    private CompletableFuture<CommandResult> recordDamage(RequestContext context, List<StoredObject> found) {
-        return change(
-                context,
-                image -> image.backups()
-                        .withDamaged(Stream.concat(found.stream(), image.backups().damaged().stream())
-                                .toList()));
+    private CompletableFuture<CommandResult> recordDamage(
+            RequestContext context, String backupId, List<StoredObject> found) {
+        return change(context, image -> BackupChanges.addDamage(image.backups(), backupId, found));
     }
 
     private CompletableFuture<CommandResult> commitDeletion(RequestContext context, String backupId) {

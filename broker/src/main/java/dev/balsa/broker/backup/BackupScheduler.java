@@ -97,7 +97,7 @@ public final class BackupScheduler {
         return catalog.listOwn()
                 .thenCompose(own -> broker.thread()
                         .inBatches(own.leftovers(), 1, catalog::remove)
-                        .thenCompose(_ -> catalog.stillDamaged(own.newest(state), state.damaged()))
+                        .thenCompose(_ -> catalog.stillDamaged(own, state))
                         .thenCompose(damaged -> {
                             BackupState after = pruned(
                                     state.withLatest(own.newest(state)).withDamaged(damaged),

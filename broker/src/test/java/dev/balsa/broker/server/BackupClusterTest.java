@@ -136,6 +136,41 @@ class BackupClusterTest extends RecoveryFixture {
         assertTrue(finish(admin.backups().create()).uploadedBytes() < first.uploadedBytes() / 10);
     }
 
+    @Test
+    void damageToAnOlderBackupDoesNotDisplaceThatOfTheNewest() throws Exception {
+        startCluster(1);
+        admin.createTopic(new NewTopic("wide", 16, 1));
+        BackupDescription older = finish(admin.backups().create());
+        store.contents(ObjectKeys.CLUSTERS).keySet().stream()
+                .filter(key -> key.matches(".*/backup-data/.*/\\d+/[^/]+"))
+                .forEach(store::lose);
+        BackupDescription newest = finish(admin.backups().createFull());
+        corruptOneChunk();
+
+        assertEquals(1, problems(newest));
+        assertEquals(16 + PARTITIONS, problems(older));
+        await().until(() -> brokers.broker(1).image().backups().damaged().size() <= 1);
+
+        assertTrue(warnsOfDamage());
+    }
+
+    @Test
+    void remembersDamageWhileTheManifestIsUnreadable() throws Exception {
+        startCluster(1);
+        BackupDescription backup = finish(admin.backups().create());
+        corruptOneChunk();
+        assertEquals(1, problems(backup));
+
+        store.contents(ObjectKeys.MANIFESTS).keySet().forEach(key -> store.corrupt(key, 0));
+        // A change of the schedule makes the controller read the manifests.
+        admin.configs().alter(ConfigAdmin.Scope.BROKER, "", Map.of("backup.keep", "99"), List.of());
+        await().until(() -> admin.backups().status().latest() == null);
+        assertTrue(warnsOfDamage());
+
+        assertEquals(0, problems(finish(admin.backups().create())));
+        await().until(() -> !warnsOfDamage());
+    }
+
     private boolean warnsOfDamage() {
         return admin.describeCluster().warnings().stream()
                 .anyMatch(warning -> warning.message().contains("verification"));

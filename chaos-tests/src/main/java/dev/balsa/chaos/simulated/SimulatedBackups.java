@@ -49,7 +49,8 @@ final class SimulatedBackups {
                 .running()
                 .ifPresent(job -> settings.computeIfAbsent(job.getJob().getBackupId(), _ -> new HashSet<>())
                         .add(Settings.of(image)))));
-        machines.forEach(machine -> machine.watchImages(image -> image.backups().damaged().forEach(object -> load.onMarkedDamaged(object.getKey()))));
+        machines.forEach(machine -> machine.watchImages(
+                image -> image.backups().damaged().forEach(object -> load.onMarkedDamaged(object.getKey()))));
         this.operator = start(process -> new BackupOperator(process, load));
         load.racers().forEach(this::start);
     }

@@ -28,7 +28,8 @@ class ObjectStoreSimulationTest {
     @Tag("full")
     void verificationMarksObjectsThatTheStoreDamages() {
         var damage = new PlannedFault(1, 4_000, 11_000, Fault.of(FaultKind.STORE_DAMAGE, 30), new Target.All());
-        SimulatedOptions options = SimulatedOptions.SWARM.withLoad(LoadKind.BACKUPS).withBrokers(3);
+        SimulatedOptions options =
+                SimulatedOptions.SWARM.withLoad(LoadKind.BACKUPS).withBrokers(3);
         for (long seed = 1; seed <= 10; seed++) {
             SimulatedResult result = SimulatedRun.run(seed, options.withPlan(new Plan(seed, 15_000, List.of(damage))));
             assertTrue(result.passed(), result::toString);
