@@ -83,7 +83,7 @@ final class SimulatedClientCall<Q, S> extends ClientCall<Q, S> implements Simula
             process.in(TimeUnit.MILLISECONDS.toMicros(timeoutMs), this::onTimeout);
         }
         // Deferred, because the caller may not expect a reentrant callback.
-        process.in(0, () -> {
+        process.in(network.startDelayUs(method.getFullMethodName()), () -> {
             if (!isClosed) {
                 channel.start(this);
             }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * retransmitted, or the connection fails and loses all data in flight.
  */
 final class SimulatedNetwork {
+    private static final long MAX_CUT_SKEW_US = 60_000;
     private static final long RETRANSMIT_MIN_US = 1_000;
     private static final long RETRANSMIT_MAX_US = 200_000;
 
@@ -54,6 +55,11 @@ final class SimulatedNetwork {
 
     long latencyUs(int from, int to) {
         return link(from, to).latencyUs(random);
+    }
+
+    /** Staggers the steps of a backup's cut. Otherwise brokers capture too close together for a commit to fall between. */
+    long startDelayUs(String method) {
+        return method.endsWith("/AdvanceCut") && random.chance(0.5) ? random.between(0, MAX_CUT_SKEW_US) : 0;
     }
 
     // ---- listeners ----------------------------------------------------------------------------------------------

@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 /** What the clients of the backup workload share. Thread-safe. */
 public final class BackupLoad {
     /** The turns that the {@link #racers} take together at each backup. */
-    private static final int RACING_TURNS = 30;
+    private static final int RACING_TURNS = 60;
 
     private static final double STRAY_TURN_CHANCE = 0.005;
 
