@@ -29,6 +29,9 @@ public final class FeatureLevel {
     /** TIERED entries, backups and restores. */
     public static final int OBJECT_STORAGE = 9;
 
+    /** SHARE entries, and share groups in the metadata log and in {@code __groups}. */
+    public static final int QUEUES = 9;
+
     /** The highest level that this version supports; new clusters start at it. */
     public static final int LATEST = COMPRESSED_LINEAGES;
 

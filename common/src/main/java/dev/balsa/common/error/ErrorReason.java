@@ -106,7 +106,9 @@ public enum ErrorReason {
     OBJECT_CORRUPT(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN),
     BACKUP_NOT_FOUND(Code.NOT_FOUND, Retry.NO, Write.NOT_WRITTEN),
     BACKUP_IN_PROGRESS(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN),
-    CLUSTER_NOT_EMPTY(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN);
+    CLUSTER_NOT_EMPTY(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN),
+    INVALID_RECEIPT(Code.INVALID_ARGUMENT, Retry.NO, Write.NOT_WRITTEN),
+    STALE_RECEIPT(Code.FAILED_PRECONDITION, Retry.NO, Write.NOT_WRITTEN);
 
     private static final Map<String, ErrorReason> BY_NAME =
             Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(ErrorReason::name, Function.identity()));
