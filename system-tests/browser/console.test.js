@@ -128,6 +128,7 @@ test('a new cluster shows empty states', async () => {
   await screenshot('empty');
   for (const [hash, text] of [
     ['groups', 'No consumer groups'],
+    ['queues', 'No queues'],
     ['transactions', 'No transactional ids'],
     ['backups', 'No backups yet'],
     ['topic?name=absent', 'There is no topic'],
@@ -312,6 +313,31 @@ test('the key chooses the partition', async () => {
   // Kafka's murmur2 hash of this key is -790332482.
   await see('Wrote offset 0 of partition 6');
   await see('foobar', region('Records'));
+});
+
+test('a queue shows its backlog, and its dead letters are sent back', async () => {
+  await balsa('topic create emails --partitions 1');
+  await balsa('topic create failed --partitions 1');
+  await balsa('queue create mailers emails --key-order --dead-letter-topic failed');
+  for (const text of ['a', 'b', 'c']) await produce({ value: Buffer.from(text) }, 'emails');
+  const group = 'mailers';
+  const { deliveries } = await call('QueueService/Receive', { group, topic: 'emails', waitMs: 20_000 });
+  const acknowledgements = [{ receipt: deliveries[0].receipt, type: 'ACKNOWLEDGE_TYPE_REJECT' }];
+  await call('QueueService/Acknowledge', { group, acknowledgements });
+
+  await open('queues');
+  await screenshot('queues');
+  await click(group, 'link');
+  await see('in key order');
+  await see(/^Dead-lettered1failed$/, region('Summary'));
+  await see(/^Backlog2records$/, region('Summary'));
+  await click('Redrive dead letters');
+  await screenshot('queue');
+  await click('Send back');
+  await see('Sent back 1 dead letter.');
+  await see(/^Backlog3records$/, region('Summary'));
+  for (const name of ['emails', 'failed']) await call('TopicService/DeleteTopic', { name });
+  await see('Not found');
 });
 
 test('a tiered topic shows what is in the object store', async () => {

@@ -17,6 +17,7 @@ import dev.balsa.cli.membership.ControllerCommand;
 import dev.balsa.cli.partition.PartitionCommand;
 import dev.balsa.cli.perf.PerfCommand;
 import dev.balsa.cli.profile.ProfileCommand;
+import dev.balsa.cli.queue.QueueCommand;
 import dev.balsa.cli.records.ConsumeCommand;
 import dev.balsa.cli.records.ProduceCommand;
 import dev.balsa.cli.records.SearchCommand;
@@ -41,6 +42,7 @@ import picocli.CommandLine.HelpCommand;
             ProfileCommand.class,
             TopicCommand.class,
             GroupCommand.class,
+            QueueCommand.class,
             TransactionCommand.class,
             PartitionCommand.class,
             ProduceCommand.class,

@@ -82,7 +82,7 @@ public final class ErrorMapper {
     private static String advice(ErrorReason reason) {
         return switch (reason) {
             case UNKNOWN_TOPIC, UNKNOWN_PARTITION -> "balsa topic list";
-            case UNKNOWN_GROUP -> "balsa group list";
+            case UNKNOWN_GROUP -> "balsa group list, or balsa queue list";
             case UNKNOWN_USER -> "balsa user list";
             case TOPIC_AUTHORIZATION_FAILED,
                     GROUP_AUTHORIZATION_FAILED,

@@ -12,7 +12,7 @@ final class ConfigTarget {
     @Option(names = "--topic", paramLabel = "NAME", description = "One topic.")
     private @Nullable String topic;
 
-    @Option(names = "--group", paramLabel = "NAME", description = "One consumer group.")
+    @Option(names = "--group", paramLabel = "NAME", description = "One consumer or share group.")
     private @Nullable String group;
 
     @Option(names = "--broker", paramLabel = "ID", description = "One broker.")

@@ -8,11 +8,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 
-/** Parses the {@code --to} argument of {@code reset-offsets}. */
-final class OffsetTargetParser {
+/** Parses the {@code --to} argument of the commands that reset offsets. */
+public final class OffsetTargetParser {
     private OffsetTargetParser() {}
 
-    static OffsetTarget parse(String text) {
+    public static OffsetTarget parse(String text) {
         try {
             return switch (text) {
                 case "earliest" -> new OffsetTarget.Earliest();

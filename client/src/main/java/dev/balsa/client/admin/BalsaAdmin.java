@@ -400,6 +400,11 @@ public final class BalsaAdmin implements AutoCloseable {
         return new MaintenanceAdmin(calls);
     }
 
+    /** Queues; usable until this client is closed. */
+    public QueueAdmin queues() {
+        return new QueueAdmin(calls);
+    }
+
     /** Backups and restores; usable until this client is closed. */
     public BackupAdmin backups() {
         return new BackupAdmin(calls);

@@ -9,11 +9,11 @@ const GRACE_MS = 2_000;
 const QUANTITY =
   /(Ms|Micros|Offsets?|Bytes|Records|Entries|Watermark|Epoch|Second|Ranges)$|^(offset|records|used|max|rejections|strikes)$/;
 
-function parseQuantities(message) {
+function parseQuantities(message, areCounts = false) {
   for (const name in message) {
     const value = message[name];
-    if (typeof value === 'object') parseQuantities(value);
-    else if (typeof value === 'string' && QUANTITY.test(name)) message[name] = Number(value);
+    if (typeof value === 'object') parseQuantities(value, name === 'counts');
+    else if (typeof value === 'string' && (areCounts || QUANTITY.test(name))) message[name] = Number(value);
   }
   return message;
 }

@@ -9,6 +9,7 @@ import { groupPage, groupsPage } from './pages/groups.js';
 import { overviewPage } from './pages/overview.js';
 import { partitionsPage } from './pages/partitions.js';
 import { recordPage } from './pages/record.js';
+import { queuePage, queuesPage } from './pages/queues.js';
 import { topicPage } from './pages/topic.js';
 import { topicsPage } from './pages/topics.js';
 import { transactionPage, transactionsPage } from './pages/transactions.js';
@@ -25,6 +26,7 @@ const SECTIONS = [
   },
   { label: 'Partitions', pages: { partitions: partitionsPage }, icon: 'M2 3h12v10H2zM6 3v10M10 3v10' },
   { label: 'Groups', pages: { groups: groupsPage, group: groupPage }, icon: 'M1.5 8H6M14 3H9.5L6 8l3.5 5H14M6 8h8' },
+  { label: 'Queues', pages: { queues: queuesPage, queue: queuePage }, icon: 'M2 4v8M5.5 4v8M9 8h5.5M12 5l2.5 3-2.5 3' },
   {
     label: 'Transactions',
     pages: { transactions: transactionsPage, transaction: transactionPage },

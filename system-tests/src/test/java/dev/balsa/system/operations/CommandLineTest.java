@@ -78,6 +78,7 @@ class CommandLineTest {
             records();
             positions();
             groupsAndTransactions();
+            queues();
             backups();
             administration();
             oneBroker();
@@ -153,6 +154,23 @@ class CommandLineTest {
     private void backupSchedule() {
         contains(text("backup schedule --every 6h --keep 3"), "every 6h, keeping 3");
         assertEquals("0", field(json("backup schedule --off"), "interval_ms"));
+    }
+
+    private void queues() throws IOException {
+        json("topic create jobs -p 1");
+        json("topic create failed -p 1");
+        json("produce jobs -f " + file("1\n2\n3\n"));
+        json("queue create workers jobs --from earliest --key-order --dead-letter-topic failed");
+        assertEquals("false", field(json("queue create workers jobs"), "created"));
+        contains(
+                json("queue list"), "\"key_ordered\":true,\"dead_letter_topic\":\"failed\",\"counts\":{\"backlog\":3,");
+        contains(json("queue reset workers jobs --to 2 --yes"), "\"old_start_offset\":0,\"new_start_offset\":2");
+        contains(json("queue describe workers"), "\"backlog\":1,");
+        assertEquals("0", field(json("queue redrive workers"), "redriven"));
+        json("queue delete workers --yes");
+        assertEquals("[]", json("queue list").strip());
+        json("topic delete jobs --yes");
+        json("topic delete failed --yes");
     }
 
     private void backups() {
