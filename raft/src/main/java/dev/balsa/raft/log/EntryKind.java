@@ -12,7 +12,8 @@ public enum EntryKind {
     LOG_START(5),
     MARKER(6),
     COMPACT(7),
-    TIERED(8);
+    TIERED(8),
+    SHARE(9);
 
     private final int code;
 
@@ -35,6 +36,7 @@ public enum EntryKind {
             case 6 -> MARKER;
             case 7 -> COMPACT;
             case 8 -> TIERED;
+            case 9 -> SHARE;
             default -> throw new IllegalArgumentException("unknown entry kind " + code);
         };
     }
