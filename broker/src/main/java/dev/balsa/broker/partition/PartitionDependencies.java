@@ -4,6 +4,7 @@ import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.queue.QueueDependencies;
 import dev.balsa.broker.partition.tiering.UploadQueue;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
@@ -25,4 +26,5 @@ public record PartitionDependencies(
         Function<RaftGroupId, ProducePolicy> producePolicies,
         RetentionDependencies retention,
         LogCleaner cleaner,
-        UploadQueue uploads) {}
+        UploadQueue uploads,
+        QueueDependencies queues) {}

@@ -32,6 +32,7 @@ import dev.balsa.broker.partition.producerstate.ProducerListing;
 import dev.balsa.broker.partition.producerstate.ProducerSnapshots;
 import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.queue.PartitionQueues;
 import dev.balsa.broker.partition.retention.ControlPath;
 import dev.balsa.broker.partition.retention.RecordDeletion;
 import dev.balsa.broker.partition.tiering.ReplicaTiering;
@@ -184,6 +185,10 @@ public final class PartitionReplica implements TransactionParticipant {
             tiering.onStateReplaced();
             publish();
         });
+    }
+
+    public PartitionQueues queues() {
+        throw new UnsupportedOperationException();
     }
 
     public ReplicaRecovery recovery() {

@@ -38,6 +38,9 @@ import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.ProducerExpiry;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
+import dev.balsa.broker.partition.queue.QueueDependencies;
+import dev.balsa.broker.partition.queue.QueueMemory;
+import dev.balsa.broker.partition.queue.QueuePolicies;
 import dev.balsa.broker.partition.tiering.UploadQueue;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.broker.replication.leadership.Leadership;
@@ -215,7 +218,11 @@ final class StateMachines {
                 group -> ProducePolicy.of(metadata.image(), group, topicDefaults, replication::batchLimit),
                 retention,
                 cleaner,
-                uploads);
+                uploads,
+                new QueueDependencies(
+                        QueuePolicies.NONE,
+                        QueueDependencies.none().deadLetters(),
+                        new QueueMemory(context.dependencies().platform().heapBytes())));
     }
 
     private LogCleaner startCleaner() {

@@ -20,6 +20,7 @@ import dev.balsa.broker.partition.produce.Registration;
 import dev.balsa.broker.partition.produce.UncommittedBytes;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.partition.producerstate.ProducerExpiry;
+import dev.balsa.broker.partition.queue.QueueDependencies;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.RaftGroupId;
@@ -118,7 +119,8 @@ public final class ReplicaFixture {
                 group -> policy,
                 retention.dependencies(clock),
                 TestRetention.idleCleaner(),
-                TestRetention.noUploads());
+                TestRetention.noUploads(),
+                QueueDependencies.none());
         replicas = new Replicas(host, dependencies, budgets);
         FakeLog log = new FakeLog(descriptor(new RaftGroupId(1), "orders", 0));
         log.store(stored);

@@ -36,6 +36,7 @@ import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
+import dev.balsa.broker.partition.queue.QueueDependencies;
 import dev.balsa.broker.replication.store.MemoryStateStore;
 import dev.balsa.broker.testing.ManualClock;
 import dev.balsa.broker.testing.NoReassignment;
@@ -131,7 +132,8 @@ class ReplicaLifecycleTest {
                             group -> ReplicaFixture.DEFAULT_POLICY,
                             new TestRetention().dependencies(new ManualClock()),
                             TestRetention.idleCleaner(),
-                            TestRetention.noUploads()),
+                            TestRetention.noUploads(),
+                            QueueDependencies.none()),
                     ReplicaFixture.budgets());
             Coordinators coordinators = new Coordinators(
                     host,

@@ -32,6 +32,7 @@ import dev.balsa.broker.partition.produce.CheckedBatch;
 import dev.balsa.broker.partition.produce.ProduceWrite;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
+import dev.balsa.broker.partition.queue.QueueDependencies;
 import dev.balsa.broker.partition.tiering.UploadQueue;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
@@ -156,7 +157,8 @@ final class SteppedCluster implements ObjectStorage {
                                             .map(one -> policies.get(one.topic())),
                                     () -> CompletableFuture.completedFuture(true)),
                             cleaner(),
-                            new UploadQueue(SteppedCluster.this, 1 << 30)),
+                            new UploadQueue(SteppedCluster.this, 1 << 30),
+                            QueueDependencies.none()),
                     ReplicaFixture.budgets());
             lifecycle = new ReplicaLifecycle(new LifecycleDependencies(
                     replicaId(id),

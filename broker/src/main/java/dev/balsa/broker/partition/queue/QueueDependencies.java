@@ -1,0 +1,11 @@
+package dev.balsa.broker.partition.queue;
+
+import java.util.concurrent.CompletableFuture;
+
+/** What the queues of all partitions share. */
+public record QueueDependencies(QueuePolicies policies, DeadLetterSink deadLetters, QueueMemory memory) {
+    /** For a broker without queues. */
+    public static QueueDependencies none() {
+        return new QueueDependencies(QueuePolicies.NONE, _ -> new CompletableFuture<>(), new QueueMemory(0));
+    }
+}
