@@ -70,7 +70,7 @@ public final class BrokerConfig {
         return explicit;
     }
 
-    /** Returns the defaults of topic options that are set. */
+    /** Returns the defaults of topic and share group options that are set. */
     public SortedMap<String, String> topicDefaults() {
         SortedMap<String, String> defaults = explicit();
         defaults.keySet()

@@ -368,9 +368,9 @@ public final class BrokerKeys {
             "false",
             "Allows any client to inject temporary faults with balsa chaos fault. For testing only.");
 
-    /** The defaults of topic options. */
+    /** The defaults of topic and share group options, which a broker registers with the controller. */
     static final List<ConfigKey<?>> TOPIC_DEFAULTS = Stream.concat(
-                    DynamicOptions.TOPIC_DEFAULTS.stream(),
+                    Stream.concat(DynamicOptions.TOPIC_DEFAULTS.stream(), DynamicOptions.SHARE_DEFAULTS.stream()),
                     DynamicOptions.ALIASES.stream().map(DynamicOptions.Alias::definition))
             .<ConfigKey<?>>map(option -> option.name().equals(MESSAGE_MAX_BYTES.name())
                     ? MESSAGE_MAX_BYTES

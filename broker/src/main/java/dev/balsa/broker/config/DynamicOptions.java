@@ -32,6 +32,11 @@ public final class DynamicOptions {
             .map(DynamicOptions::topicDefault)
             .toList();
 
+    /** The defaults of share groups, which the configuration file may set too. */
+    static final List<OptionDefinition> SHARE_DEFAULTS = GroupOptions.SHARE_DEFAULTS.stream()
+            .map(DynamicOptions::groupDefault)
+            .toList();
+
     /** In order of precedence, which is below that of the option's own name. */
     public static final List<Alias> ALIASES = List.of(
             new Alias("log.retention.minutes", TopicOption.RETENTION_MS, 60_000, Integer.MIN_VALUE),
@@ -42,6 +47,7 @@ public final class DynamicOptions {
     /** By name. */
     public static final SortedMap<String, OptionDefinition> ALL = OptionDefinition.byName(Stream.of(
                     TOPIC_DEFAULTS,
+                    SHARE_DEFAULTS,
                     List.of(
                             BACKUP_INTERVAL_MS,
                             BACKUP_KEEP,

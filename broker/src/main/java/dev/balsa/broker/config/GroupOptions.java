@@ -5,17 +5,22 @@ import static dev.balsa.broker.config.ValueType.BOOLEAN;
 import static dev.balsa.broker.config.ValueType.TEXT;
 import static dev.balsa.broker.config.ValueType.choice;
 import static dev.balsa.broker.config.ValueType.intAtLeast;
-import static dev.balsa.broker.config.ValueType.matching;
 
 import dev.balsa.broker.config.ValueType.Kind;
+import java.time.Duration;
+import java.time.format.DateTimeParseException;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The options of a group (KIP-848), with the names, types and ranges of Kafka 4.4. */
+/** The options of a group (KIP-848, KIP-932), with the names and types of Kafka 4.4. */
 public final class GroupOptions {
     /** Turns the name of a group option into that of the broker option that sets its default. */
     public static final String BROKER_PREFIX = "group.";
+
+    private static final String BY_DURATION = "by_duration:";
+    private static final int MAX_BACKOFF_MS = 7 * 86_400_000;
 
     public static final OptionDefinition SESSION_TIMEOUT_MS = new OptionDefinition(
             "consumer.session.timeout.ms",
@@ -29,6 +34,73 @@ public final class GroupOptions {
             "3000",
             "Heartbeat interval of consumers that request none; at most a third of the session timeout is used.");
 
+    public static final OptionDefinition DEAD_LETTER_TOPIC = new OptionDefinition(
+            "errors.deadletterqueue.topic.name",
+            TEXT,
+            "",
+            "Topic for the records that a share group rejects or delivers too often. Setting it needs an existing topic and WRITE on it. Without one, such records are dropped and counted.");
+    public static final OptionDefinition SHARE_AUTO_OFFSET_RESET = new OptionDefinition(
+            "share.auto.offset.reset",
+            new ValueType(Kind.STRING, "latest, earliest or by_duration:DURATION", GroupOptions::checkOffsetReset),
+            "latest",
+            "Where a new queue starts. A duration is in ISO 8601, such as PT1H.");
+    public static final OptionDefinition SHARE_DELIVERY_LIMIT = new OptionDefinition(
+            "share.delivery.count.limit",
+            ValueType.number(2, Short.MAX_VALUE),
+            "5",
+            "Number of deliveries after which a queue dead-letters a record.");
+    public static final OptionDefinition SHARE_HEARTBEAT_INTERVAL_MS = new OptionDefinition(
+            "share.heartbeat.interval.ms", intAtLeast(1), "5000", "Heartbeat interval of Kafka's share consumers.");
+    public static final OptionDefinition SHARE_SESSION_TIMEOUT_MS = new OptionDefinition(
+            "share.session.timeout.ms", intAtLeast(1), "45000", "Session timeout of Kafka's share consumers.");
+    public static final OptionDefinition SHARE_ISOLATION_LEVEL = new OptionDefinition(
+            "share.isolation.level",
+            choice("read_committed", "read_uncommitted"),
+            "read_uncommitted",
+            "With read_committed, a queue waits for open transactions and skips aborted ones.");
+    public static final OptionDefinition SHARE_MAX_UNFINISHED = new OptionDefinition(
+            "share.partition.max.record.locks",
+            ValueType.number(100, 100_000),
+            "10000",
+            "Maximum number of unfinished records of a queue in one partition. Finished records between them do not count.");
+    public static final OptionDefinition SHARE_LOCK_MS = new OptionDefinition(
+            "share.record.lock.duration.ms",
+            intAtLeast(100),
+            "30000",
+            "Time for which a queue locks a delivered record, unless the lock is renewed.");
+    public static final OptionDefinition SHARE_RENEW_ENABLE = new OptionDefinition(
+            "share.renew.acknowledge.enable", BOOLEAN, "true", "Whether consumers may renew their locks.");
+    public static final OptionDefinition SHARE_ORDER = new OptionDefinition(
+            "share.order",
+            choice("none", "key"),
+            "none",
+            "With key, a queue delivers a record only once all earlier records of its key are finished. Records without a key are unordered.");
+    public static final OptionDefinition SHARE_BACKOFF_MODE = new OptionDefinition(
+            "share.release.backoff.mode",
+            choice("none", "fixed", "exponential"),
+            "exponential",
+            "Whether a released record waits for its next delivery, and whether that delay doubles with each one.");
+    public static final OptionDefinition SHARE_BACKOFF_MS = new OptionDefinition(
+            "share.release.backoff.ms",
+            ValueType.number(0, MAX_BACKOFF_MS),
+            "100",
+            "Delay after the first release of a queue's record.");
+    public static final OptionDefinition SHARE_BACKOFF_MAX_MS = new OptionDefinition(
+            "share.release.backoff.max.ms",
+            ValueType.number(0, MAX_BACKOFF_MS),
+            "30000",
+            "Delay at which the exponential backoff of a queue stops growing.");
+
+    /** The options of share groups whose default is a broker option. All are numbers. */
+    public static final List<OptionDefinition> SHARE_DEFAULTS = List.of(
+            SHARE_DELIVERY_LIMIT,
+            SHARE_HEARTBEAT_INTERVAL_MS,
+            SHARE_SESSION_TIMEOUT_MS,
+            SHARE_MAX_UNFINISHED,
+            SHARE_LOCK_MS,
+            SHARE_BACKOFF_MS,
+            SHARE_BACKOFF_MAX_MS);
+
     /** By name. */
     public static final SortedMap<String, OptionDefinition> ALL = OptionDefinition.byName(Stream.of(
             SESSION_TIMEOUT_MS,
@@ -38,23 +110,29 @@ public final class GroupOptions {
                     intAtLeast(0),
                     "0",
                     NO_EFFECT + "the coordinator assigns partitions without a delay."),
-            share("errors.deadletterqueue.copy.record.enable", BOOLEAN, "false"),
-            share("errors.deadletterqueue.topic.name", TEXT, ""),
-            share("share.assignment.interval.ms", intAtLeast(0), "1000"),
-            share(
-                    "share.auto.offset.reset",
-                    matching(
-                            Kind.STRING,
-                            "latest, earliest or by_duration:DURATION",
-                            "latest|earliest|by_duration:P[0-9DTHMS.]{2,40}"),
-                    "latest"),
-            share("share.delivery.count.limit", intAtLeast(2), "5"),
-            share("share.heartbeat.interval.ms", intAtLeast(1), "5000"),
-            share("share.isolation.level", choice("read_committed", "read_uncommitted"), "read_uncommitted"),
-            share("share.partition.max.record.locks", intAtLeast(100), "2000"),
-            share("share.record.lock.duration.ms", intAtLeast(1_000), "30000"),
-            share("share.renew.acknowledge.enable", BOOLEAN, "true"),
-            share("share.session.timeout.ms", intAtLeast(1), "45000"),
+            DEAD_LETTER_TOPIC,
+            SHARE_AUTO_OFFSET_RESET,
+            SHARE_DELIVERY_LIMIT,
+            SHARE_HEARTBEAT_INTERVAL_MS,
+            SHARE_SESSION_TIMEOUT_MS,
+            SHARE_ISOLATION_LEVEL,
+            SHARE_MAX_UNFINISHED,
+            SHARE_LOCK_MS,
+            SHARE_RENEW_ENABLE,
+            SHARE_ORDER,
+            SHARE_BACKOFF_MODE,
+            SHARE_BACKOFF_MS,
+            SHARE_BACKOFF_MAX_MS,
+            new OptionDefinition(
+                    "errors.deadletterqueue.copy.record.enable",
+                    BOOLEAN,
+                    "true",
+                    NO_EFFECT + "a dead letter always has the record's key, value and headers."),
+            new OptionDefinition(
+                    "share.assignment.interval.ms",
+                    intAtLeast(0),
+                    "1000",
+                    NO_EFFECT + "the coordinator assigns partitions without a delay."),
             streams("streams.assignment.interval.ms", intAtLeast(0), "1000"),
             streams("streams.assignor.name", TEXT, null),
             streams("streams.heartbeat.interval.ms", intAtLeast(1), "5000"),
@@ -65,8 +143,20 @@ public final class GroupOptions {
 
     private GroupOptions() {}
 
-    private static OptionDefinition share(String name, ValueType type, String defaultText) {
-        return new OptionDefinition(name, type, defaultText, NO_EFFECT + "Balsa has no share groups.");
+    /** Returns the milliseconds of a valid {@code by_duration:DURATION}. */
+    public static long durationMs(String offsetReset) {
+        return Duration.parse(offsetReset.substring(BY_DURATION.length())).toMillis();
+    }
+
+    private static String checkOffsetReset(String text) {
+        try {
+            if (text.matches("latest|earliest") || (text.matches(BY_DURATION + ".{3,40}") && durationMs(text) >= 0)) {
+                return text;
+            }
+        } catch (DateTimeParseException | ArithmeticException e) {
+            throw new IllegalArgumentException(text, e);
+        }
+        throw new IllegalArgumentException(text);
     }
 
     private static OptionDefinition streams(String name, ValueType type, @Nullable String defaultText) {

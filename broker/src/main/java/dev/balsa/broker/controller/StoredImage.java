@@ -54,6 +54,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
     private static final byte SECURITY = 7;
     private static final byte CONFIGS = 8;
     private static final byte TIERED_TOPICS = 9;
+    private static final byte QUEUES = 10;
     private static final int NEXT_GROUP_ID = 1;
     private static final int NEXT_PRODUCER_ID = 2;
     private static final int RECOVERED_PRODUCER_ID = 3;
@@ -152,6 +153,12 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 configs -> configs,
                 rows);
         diffTable(
+                before.queues().byId(),
+                after.queues().byId(),
+                queue -> StateKeys.row(GROUP, QUEUES, Long.toHexString(queue.id())),
+                MetadataRecord.QueueCreated::new,
+                rows);
+        diffTable(
                 before.security().entries(),
                 after.security().entries(),
                 entry -> StateKeys.row(GROUP, SECURITY, entry.key()),
@@ -242,6 +249,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 .applyAll(records(rows, CLUSTER))
                 .applyAll(records(rows, SECURITY))
                 .applyAll(records(rows, CONFIGS))
+                .applyAll(records(rows, QUEUES))
                 .applyAll(records(rows, TIERED_TOPICS))
                 .image();
         return new MetadataImage(
@@ -260,6 +268,7 @@ public final class StoredImage extends StoredState<MetadataImage> implements Ima
                 cluster.tieredTopics(),
                 cluster.storeClaim(),
                 cluster.security(),
+                cluster.queues(),
                 cluster.dynamicConfigs());
     }
 

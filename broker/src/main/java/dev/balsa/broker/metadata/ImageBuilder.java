@@ -54,10 +54,14 @@ public final class ImageBuilder {
     private StoreClaim storeClaim;
     private NavigableSet<UUID> tieredTopics;
     private SecurityImage security;
+    private QueuesImage queues;
     private NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> configs;
 
     /** Null unless {@link #security} is out of date. */
     private @Nullable NavigableMap<String, SecurityEntry> changedSecurity;
+
+    /** Null unless {@link #queues} is out of date. */
+    private @Nullable NavigableMap<Long, QueueImage> changedQueues;
 
     public ImageBuilder(MetadataImage base) {
         this.version = base.version();
@@ -75,6 +79,7 @@ public final class ImageBuilder {
         this.storeClaim = base.storeClaim();
         this.tieredTopics = base.tieredTopics();
         this.security = base.security();
+        this.queues = base.queues();
         this.configs = base.dynamicConfigs();
     }
 
@@ -114,6 +119,9 @@ public final class ImageBuilder {
             case MetadataRecord.BrokerUnregistered gone -> applyUnregistration(gone.brokerId());
             case MetadataRecord.ReplicationFactorChanged changed -> applyReplicationFactor(changed);
             case MetadataRecord.SecurityChanged changed -> applySecurity(changed);
+            case MetadataRecord.QueueCreated(QueueImage queue) ->
+                queuesToChange().put(queue.id(), queue);
+            case MetadataRecord.QueueDeleted(long queueId) -> queuesToChange().remove(queueId);
         }
         return this;
     }
@@ -122,6 +130,10 @@ public final class ImageBuilder {
         if (changedSecurity != null) {
             security = new SecurityImage(changedSecurity);
             changedSecurity = null;
+        }
+        if (changedQueues != null) {
+            queues = new QueuesImage(changedQueues);
+            changedQueues = null;
         }
         return new MetadataImage(
                 version,
@@ -139,11 +151,19 @@ public final class ImageBuilder {
                 tieredTopics,
                 storeClaim,
                 security,
+                queues,
                 configs);
     }
 
     public MetadataDelta delta() {
         return new MetadataDelta(image(), created, deleted, replicaChanges, brokersCopied);
+    }
+
+    private NavigableMap<Long, QueueImage> queuesToChange() {
+        if (changedQueues == null) {
+            changedQueues = new TreeMap<>(queues.byId());
+        }
+        return changedQueues;
     }
 
     private void applySecurity(MetadataRecord.SecurityChanged change) {
@@ -249,6 +269,7 @@ public final class ImageBuilder {
         copyTopicsOnWrite();
         topics.remove(topic.name());
         topicNames.remove(topicId);
+        queuesToChange().values().removeIf(queue -> queue.topicId().equals(topicId));
         for (PartitionImage partition : topic.partitions()) {
             partitions.remove(partition.group());
             PartitionAssignment assignment = new PartitionAssignment(topic.name(), topicId, partition);

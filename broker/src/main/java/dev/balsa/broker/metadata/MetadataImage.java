@@ -50,6 +50,7 @@ public record MetadataImage(
         NavigableSet<UUID> tieredTopics,
         StoreClaim storeClaim,
         SecurityImage security,
+        QueuesImage queues,
         NavigableMap<ConfigScope, MetadataRecord.ConfigsChanged> dynamicConfigs) {
     /** Ids start at 1: group 0 is the metadata group, and producer id 0 would match an unset field. */
     public static final MetadataImage EMPTY = new MetadataImage(
@@ -68,6 +69,7 @@ public record MetadataImage(
             Collections.emptyNavigableSet(),
             StoreClaim.NONE,
             SecurityImage.EMPTY,
+            QueuesImage.EMPTY,
             Collections.emptyNavigableMap());
 
     public MetadataImage {

@@ -66,7 +66,23 @@ public sealed interface MetadataRecord {
         }
     }
 
-    /** Deletes a topic and all its partitions. */
+    /** Adds a queue to an existing topic. */
+    record QueueCreated(QueueImage queue) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.QUEUES;
+        }
+    }
+
+    /** Deletes a queue. Partition leaders then drop its state. */
+    record QueueDeleted(long queueId) implements MetadataRecord {
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.QUEUES;
+        }
+    }
+
+    /** Deletes a topic with its partitions and queues. */
     record TopicDeleted(UUID topicId) implements MetadataRecord {}
 
     /** Allocates a block of producer ids to a broker. */

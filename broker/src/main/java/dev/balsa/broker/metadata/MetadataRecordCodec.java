@@ -14,6 +14,7 @@ import dev.balsa.broker.metadata.MetadataRecord.TopicDeleted;
 import dev.balsa.proto.internal.v1.MembershipChanged;
 import dev.balsa.proto.internal.v1.PartitionCut;
 import dev.balsa.proto.internal.v1.PlacedReplica;
+import dev.balsa.proto.internal.v1.QueueCreated;
 import dev.balsa.proto.internal.v1.StoredLogCut;
 import dev.balsa.proto.internal.v1.TopicConfig;
 import dev.balsa.raft.RaftGroupId;
@@ -31,7 +32,7 @@ import java.util.UUID;
 /** Serializes metadata records; see {@code metadata_log.proto}. */
 public final class MetadataRecordCodec {
     /** The highest supported format version. */
-    static final int VERSION = 9;
+    static final int VERSION = 10;
 
     private MetadataRecordCodec() {}
 
@@ -105,6 +106,9 @@ public final class MetadataRecordCodec {
                                 message.getReplicationFactorChanged().getTopicIdLow()),
                         message.getReplicationFactorChanged().getReplicationFactor());
             case SECURITY_CHANGED -> SecurityRecordCodec.decode(message.getSecurityChanged());
+            case QUEUE_CREATED -> new MetadataRecord.QueueCreated(queue(message.getQueueCreated()));
+            case QUEUE_DELETED ->
+                new MetadataRecord.QueueDeleted(message.getQueueDeleted().getQueueId());
             case TYPE_NOT_SET ->
                 throw new MetadataFormatException(
                         "the metadata log contains an unknown record type; run a newer version");
@@ -190,6 +194,10 @@ public final class MetadataRecordCodec {
             case MetadataRecord.SecurityChanged changed ->
                 message.setVersion(changed.featureLevel() == FeatureLevel.BASELINE ? 5 : 8)
                         .setSecurityChanged(SecurityRecordCodec.encode(changed));
+            case MetadataRecord.QueueCreated(QueueImage queue) ->
+                message.setVersion(10).setQueueCreated(toMessage(queue));
+            case MetadataRecord.QueueDeleted(long queueId) ->
+                message.setVersion(10).getQueueDeletedBuilder().setQueueId(queueId);
             case ReplicasChanged changed -> {
                 var changedMessage = message.getReplicasChangedBuilder()
                         .setGroupId(changed.group().value());
@@ -254,11 +262,31 @@ public final class MetadataRecordCodec {
         return message.build();
     }
 
+    private static QueueCreated toMessage(QueueImage queue) {
+        return QueueCreated.newBuilder()
+                .setQueueId(queue.id())
+                .setGroup(queue.group())
+                .setTopicIdHigh(queue.topicId().getMostSignificantBits())
+                .setTopicIdLow(queue.topicId().getLeastSignificantBits())
+                .addAllStartOffsets(queue.startOffsets())
+                .setRedrive(queue.isRedrive())
+                .build();
+    }
+
     private static StoredLogCut toMessage(LogCut cut) {
         return StoredLogCut.newBuilder()
                 .setTerm(cut.term())
                 .setEndOffset(cut.endOffset())
                 .build();
+    }
+
+    private static QueueImage queue(QueueCreated message) {
+        return new QueueImage(
+                message.getQueueId(),
+                message.getGroup(),
+                new UUID(message.getTopicIdHigh(), message.getTopicIdLow()),
+                message.getStartOffsetsList(),
+                message.getRedrive());
     }
 
     private static LogCut cut(StoredLogCut message) {

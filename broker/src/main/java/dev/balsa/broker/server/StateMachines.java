@@ -28,6 +28,7 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataPublisher;
+import dev.balsa.broker.metadata.QueueCatalog;
 import dev.balsa.broker.metadata.TopicDefaultsCache;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.Replicas;
@@ -70,6 +71,7 @@ import java.util.concurrent.ScheduledExecutorService;
 final class StateMachines {
     final MetadataBarrier metadataBarrier;
     final TopicDefaultsCache topicDefaults;
+    final QueueCatalog queues;
     final StoredProducers producers;
     final Replicas replicas;
     final ProducerExpiry producerExpiry;
@@ -108,6 +110,7 @@ final class StateMachines {
         leaderships = replication.leaderships;
         metadataBarrier = new MetadataBarrier(metadata, context.clock());
         topicDefaults = settings.topicDefaults(context.brokerId());
+        queues = QueueCatalog.of(metadata, metadataBarrier::await);
         retention = settings.retention(context.clusterClock(), metadata, topicDefaults, metadataBarrier);
         producers = new StoredProducers(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
