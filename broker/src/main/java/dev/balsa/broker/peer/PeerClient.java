@@ -5,9 +5,12 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
 import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.api.group.Peers;
+import dev.balsa.broker.coordinator.group.decide.GroupType;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
+import dev.balsa.proto.internal.v1.FindGroupTypeRequest;
 import dev.balsa.proto.internal.v1.GetPositionsRequest;
+import dev.balsa.proto.internal.v1.GroupPeerServiceGrpc;
 import dev.balsa.proto.internal.v1.Position;
 import dev.balsa.proto.internal.v1.PositionQuery;
 import dev.balsa.proto.internal.v1.PositionServiceGrpc;
@@ -67,6 +70,15 @@ public record PeerClient(BrokerChannels peers, BrokerChannels coordinators) impl
         return coordinators
                 .onBehalfOf(client)
                 .call(brokerId, GroupServiceGrpc.getListGroupsMethod(), request, timeoutNanos);
+    }
+
+    @Override
+    public CompletableFuture<GroupType> groupType(int brokerId, String group, long timeoutNanos) {
+        var request = FindGroupTypeRequest.newBuilder().setGroup(group).build();
+        return peers.call(brokerId, GroupPeerServiceGrpc.getFindGroupTypeMethod(), request, timeoutNanos)
+                .thenApply(found -> found.getIsConsumerGroup()
+                        ? GroupType.CONSUMER
+                        : found.getHasShareMembers() ? GroupType.SHARE : GroupType.NONE);
     }
 
     @Override

@@ -22,6 +22,7 @@ import dev.balsa.broker.api.group.ClassicGroupApi;
 import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.api.group.GroupFaultApi;
 import dev.balsa.broker.api.group.GroupRouter;
+import dev.balsa.broker.api.group.GroupTypes;
 import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.api.intercept.Interception;
@@ -52,6 +53,7 @@ record ApplicationLayer(
         BrokerApi api,
         ClientMemory memory,
         PartitionPositions positions,
+        GroupTypes groupTypes,
         ActivityHistory activity,
         TransactionLayer transactions,
         BackupLayer backups,
@@ -92,6 +94,7 @@ record ApplicationLayer(
                 visibility);
         var partitions = new PartitionRouter(brokerId, leaders, machines.replicas, observer);
         var groups = new GroupRouter(brokerId, groupTopic, leaders, machines.coordinators, threads.calls());
+        var groupTypes = new GroupTypes(groups, peers, clock);
         var controller = new ControllerRouter(brokerId, machines.controller, leaders, clock);
         var positions = new PartitionPositions(partitions, peers, context.wallClock(), clock);
         var producerIds = new CheckedProducerIds(
@@ -194,6 +197,6 @@ record ApplicationLayer(
                 access,
                 new RelayClient(context.identity().clusterId(), control.relayChannels),
                 new MaintenanceApi(controller, control.recovery, leaders, access));
-        return new ApplicationLayer(api, memory, positions, activity, transactions, backups, observer);
+        return new ApplicationLayer(api, memory, positions, groupTypes, activity, transactions, backups, observer);
     }
 }

@@ -8,6 +8,7 @@ import dev.balsa.broker.grpc.MaintenanceService;
 import dev.balsa.broker.grpc.RequestTracers;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
+import dev.balsa.broker.peer.GroupPeerService;
 import dev.balsa.broker.peer.PositionService;
 import dev.balsa.broker.peer.RelayService;
 import dev.balsa.broker.peer.protocol.CallOrigin;
@@ -102,6 +103,7 @@ final class Listeners {
                 .addService(node.handOverPeerListener())
                 .addService(ServerInterceptors.intercept(
                         new MaintenanceService(layer.api().maintenance(), null), CallOrigin.forwarded()))
+                .addService(new GroupPeerService(layer.groupTypes()))
                 .addService(new RelayService(layer.api(), layer.memory()))
                 .addService(new PositionService(layer.positions()))
                 .addService(layer.transactions().peerService());

@@ -251,7 +251,7 @@ public final class GroupApi {
                     group,
                     clock.nanos() + context.timeoutNanos(),
                     (coordinator, snapshot) -> CompletableFuture.completedFuture(new Description(
-                            visibleTo(access, GroupRouter.existing(snapshot.state(), group)),
+                            visibleTo(access, GroupRouter.consumerGroup(snapshot.state(), group, topics.catalog())),
                             router.leader(coordinator.partition()),
                             snapshot.heartbeatAgeMs())));
         });
@@ -304,7 +304,7 @@ public final class GroupApi {
     }
 
     /** A description names the group's topics, so it is withheld as a whole, as in KIP-848. */
-    private Group visibleTo(Access access, Group group) throws FailureException {
+    Group visibleTo(Access access, Group group) throws FailureException {
         Set<String> names = new TreeSet<>();
         group.topics().keySet().forEach(id -> names.add(topicName(id)));
         for (Map.Entry<String, Member> member : group.members().entrySet()) {

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the groups of a listing by name and topic.
+ * Selects the consumer groups of a listing by name and topic.
  *
  * @param namePart in lower case
  * @param topic empty for any
@@ -24,7 +24,8 @@ record GroupFilter(String namePart, String topic, @Nullable UUID topicId) {
     }
 
     boolean matches(Group group) {
-        return group.name().toLowerCase(Locale.ROOT).contains(namePart)
+        return !group.isShare()
+                && group.name().toLowerCase(Locale.ROOT).contains(namePart)
                 && (topic.isEmpty()
                         || partitions(group).findAny().isPresent()
                         || group.members().values().stream()

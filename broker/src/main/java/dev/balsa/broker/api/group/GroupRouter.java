@@ -5,8 +5,11 @@ import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.routing.CoordinatorRouter;
 import dev.balsa.broker.api.routing.InternalTopic;
 import dev.balsa.broker.api.routing.KnownLeaders;
+import dev.balsa.broker.coordinator.group.decide.GroupErrors;
 import dev.balsa.broker.coordinator.group.decide.GroupName;
 import dev.balsa.broker.coordinator.group.decide.GroupRequest;
+import dev.balsa.broker.coordinator.group.decide.GroupType;
+import dev.balsa.broker.coordinator.group.decide.TopicCatalog;
 import dev.balsa.broker.coordinator.group.host.CoordinatorReply;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.GroupCoordinator;
@@ -86,6 +89,14 @@ public final class GroupRouter extends CoordinatorRouter<GroupCoordinator> {
     <T> CompletableFuture<T> readAll(int partition, long deadlineNanos, Function<GroupsState, T> reader) {
         return onReplica(partition, coordinator -> coordinator.read("", deadlineNanos))
                 .thenApplyAsync(snapshot -> reader.apply(snapshot.state()), executor);
+    }
+
+    /** Returns a consumer group. */
+    static Group consumerGroup(GroupsState state, String name, TopicCatalog catalog) throws FailureException {
+        if (GroupType.isShare(state, name, catalog)) {
+            throw GroupErrors.notConsumerGroup(ErrorReason.UNKNOWN_GROUP, name);
+        }
+        return existing(state, name);
     }
 
     static Group existing(GroupsState state, String name) throws FailureException {

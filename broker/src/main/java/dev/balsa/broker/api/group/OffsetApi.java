@@ -408,7 +408,7 @@ public final class OffsetApi {
                     deadlineNanos,
                     (_, snapshot) -> measureLag(
                             access,
-                            GroupRouter.existing(snapshot.state(), name),
+                            GroupRouter.consumerGroup(snapshot.state(), name, topics.catalog()),
                             Set.copyOf(request.getTopicsList()),
                             deadlineNanos));
         });

@@ -2,6 +2,7 @@ package dev.balsa.broker.api.group;
 
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.Result;
+import dev.balsa.broker.coordinator.group.decide.GroupType;
 import dev.balsa.proto.v1.GetActivityRequest;
 import dev.balsa.proto.v1.GetActivityResponse;
 import dev.balsa.proto.v1.ListGroupsRequest;
@@ -19,6 +20,9 @@ public interface Peers {
     /** Lists the groups that another broker coordinates. */
     CompletableFuture<ListGroupsResponse> listGroups(
             RequestContext client, int brokerId, ListGroupsRequest query, long timeoutNanos);
+
+    /** Calls {@link GroupTypes#findLocal} on another broker. */
+    CompletableFuture<GroupType> groupType(int brokerId, String group, long timeoutNanos);
 
     /** Returns the index up to which another broker has applied the metadata log. */
     CompletableFuture<Long> metadataVersion(int brokerId, long timeoutNanos);

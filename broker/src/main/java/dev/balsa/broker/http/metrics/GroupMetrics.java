@@ -83,8 +83,10 @@ public final class GroupMetrics implements MetricSource {
             CachedTable<Group> groups = coordinator.state().groups();
             states.merge("empty", Math.toIntExact(groups.sizes().evicted()), Integer::sum);
             for (Group group : groups.resident()) {
-                states.merge(state(group), 1, Integer::sum);
-                lags.add(group);
+                if (!group.isShare()) {
+                    states.merge(state(group), 1, Integer::sum);
+                    lags.add(group);
+                }
             }
         }
         addEvicted(lags, led);

@@ -73,6 +73,7 @@ public final class DecisionRound {
      */
     public Result add(GroupRequest request) throws FailureException {
         state = state.withResident(request.group());
+        GroupType.check(state, request, catalog);
         Decision decision = decide(request);
         quota.check(state, request.group(), decision.records(), nowMs);
         append(decision.records());
@@ -104,7 +105,7 @@ public final class DecisionRound {
                 append(ClassicRebalancer.advance(group, entry.getValue(), catalog, nowMs));
             } else if (group != null && !entry.getValue().isEmpty()) {
                 Group before = initial.group(entry.getKey());
-                if (before != null) {
+                if (before != null && !before.isShare() && !group.isShare()) {
                     append(NewPartitions.startOffsets(before, group, state.pending(), catalog));
                 }
                 append(new Rebalancer(group, catalog).rebalance(before, entry.getValue(), nowMs));
@@ -121,6 +122,8 @@ public final class DecisionRound {
         return switch (request) {
             case GroupRequest.Heartbeat beat -> members.heartbeat(state, beat, catalog, nowMs);
             case GroupRequest.Leave leave -> MemberDecider.leave(state, leave);
+            case GroupRequest.ShareLeave leave ->
+                MemberDecider.remove(state, new GroupRequest.RemoveMember(leave.group(), leave.memberId(), "", ""));
             case GroupRequest.ClassicJoin join -> classic.join(state, join, nowMs);
             case GroupRequest.ClassicSync sync -> ClassicDecider.sync(state, sync, catalog);
             case GroupRequest.ClassicHeartbeat beat -> ClassicDecider.heartbeat(state, beat);

@@ -72,6 +72,20 @@ public final class GroupErrors {
                         + "; stop them all before changing the protocol, or use another group");
     }
 
+    public static FailureException notShareGroup(String group) {
+        return failure(
+                ErrorReason.INCONSISTENT_GROUP_PROTOCOL,
+                TopicName.quoted(group)
+                        + " is a consumer group, not a share group; use another name, or run `balsa group delete`");
+    }
+
+    public static FailureException notConsumerGroup(ErrorReason reason, String group) {
+        return failure(
+                reason,
+                TopicName.quoted(group)
+                        + " is a share group, not a consumer group; use another name, or manage it with `balsa queue`");
+    }
+
     static FailureException unknownGroup(String group) {
         return failure(
                 ErrorReason.UNKNOWN_GROUP,

@@ -35,6 +35,7 @@ public sealed interface GroupRequest {
      * @param assignor not yet validated; empty for unchanged or no preference
      * @param isIncremental whether the client reports its partitions only when they change, and has one heartbeat in
      *     flight, as Kafka clients do. Kafka's rules for names and static members then apply.
+     * @param isShare whether the sender is a share consumer
      */
     record Heartbeat(
             String group,
@@ -50,8 +51,71 @@ public sealed interface GroupRequest {
             String assignor,
             String clientId,
             String clientHost,
-            boolean isIncremental)
+            boolean isIncremental,
+            boolean isShare)
             implements GroupRequest {
+        /** The heartbeat of a member of a consumer group. */
+        public Heartbeat(
+                String group,
+                String memberId,
+                long memberEpoch,
+                String instanceId,
+                @Nullable Subscription subscription,
+                @Nullable Owned owned,
+                long lastEpoch,
+                int sessionTimeoutMs,
+                int heartbeatIntervalMs,
+                int rebalanceTimeoutMs,
+                String assignor,
+                String clientId,
+                String clientHost,
+                boolean isIncremental) {
+            this(
+                    group,
+                    memberId,
+                    memberEpoch,
+                    instanceId,
+                    subscription,
+                    owned,
+                    lastEpoch,
+                    sessionTimeoutMs,
+                    heartbeatIntervalMs,
+                    rebalanceTimeoutMs,
+                    assignor,
+                    clientId,
+                    clientHost,
+                    isIncremental,
+                    false);
+        }
+
+        /** The heartbeat of a member of a share group, which reports no partitions. */
+        public static Heartbeat share(
+                String group,
+                String memberId,
+                long memberEpoch,
+                @Nullable Subscription subscription,
+                int sessionTimeoutMs,
+                int heartbeatIntervalMs,
+                String clientId,
+                String clientHost) {
+            return new Heartbeat(
+                    group,
+                    memberId,
+                    memberEpoch,
+                    "",
+                    subscription,
+                    null,
+                    0,
+                    sessionTimeoutMs,
+                    heartbeatIntervalMs,
+                    0,
+                    "",
+                    clientId,
+                    clientHost,
+                    true,
+                    true);
+        }
+
         public Heartbeat withSubscription(@Nullable Subscription changed) {
             return with(memberEpoch, changed, owned);
         }
@@ -75,7 +139,8 @@ public sealed interface GroupRequest {
                     assignor,
                     clientId,
                     clientHost,
-                    isIncremental);
+                    isIncremental,
+                    isShare);
         }
     }
 
@@ -228,6 +293,9 @@ public sealed interface GroupRequest {
             partitions = List.copyOf(partitions);
         }
     }
+
+    /** A member leaves a share group. */
+    record ShareLeave(String group, String memberId) implements GroupRequest {}
 
     record RemoveGroup(String group) implements GroupRequest {}
 

@@ -86,6 +86,11 @@ final class HeartbeatValidator {
         int rebalanceMs = orDefault(
                 heartbeat.rebalanceTimeoutMs(),
                 before == null ? settings.defaultRebalanceTimeoutMs() : before.rebalanceTimeoutMs());
+        if (heartbeat.isShare()) {
+            // These are options of the group, which a member could not correct.
+            sessionMs = Math.clamp(sessionMs, settings.minSessionTimeoutMs(), settings.maxSessionTimeoutMs());
+            heartbeatMs = Math.clamp(sessionMs / 3, 1, heartbeatMs);
+        }
         checkSessionTimeout(settings, sessionMs);
         if (heartbeatMs < 1 || heartbeatMs >= sessionMs) {
             throw GroupErrors.failure(
@@ -97,7 +102,8 @@ final class HeartbeatValidator {
             throw GroupErrors.invalid("the rebalance timeout is " + rebalanceMs + "; use at least 1 ms");
         }
         Subscription subscription = heartbeat.subscription();
-        String assignor = Assignor.canonicalName(heartbeat.assignor());
+        String assignor =
+                heartbeat.isShare() ? MemberProfile.SHARE_ASSIGNOR : Assignor.canonicalName(heartbeat.assignor());
         if (before == null) {
             return new MemberProfile(
                     heartbeat.memberId(),

@@ -250,6 +250,10 @@ final class MemberDecider {
     private static Decision remove(Group group, Member member, GroupEvent event) {
         // The epoch of a classic group counts its generations.
         long epoch = group.classic() == null ? group.epoch() + 1 : group.epoch();
-        return Decision.of(List.of(new MemberRemoved(group.name(), member.id(), epoch)), event);
+        GroupRecord removed = new MemberRemoved(group.name(), member.id(), epoch);
+        // Only a restore can add offsets to a share group.
+        return group.isShare() && group.members().size() == 1 && group.offsets().isEmpty()
+                ? Decision.of(List.of(removed, new GroupRecord.GroupRemoved(group.name())))
+                : Decision.of(List.of(removed), event);
     }
 }

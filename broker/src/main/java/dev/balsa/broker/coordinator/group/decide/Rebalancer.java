@@ -2,6 +2,7 @@ package dev.balsa.broker.coordinator.group.decide;
 
 import dev.balsa.broker.coordinator.group.assign.AssignmentInput;
 import dev.balsa.broker.coordinator.group.assign.Assignor;
+import dev.balsa.broker.coordinator.group.assign.ShareAssignor;
 import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupEvent;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
@@ -9,6 +10,7 @@ import dev.balsa.broker.coordinator.group.state.GroupRecord.AssignmentMade;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.PartitionsChanged;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.RebalanceRecorded;
 import dev.balsa.broker.coordinator.group.state.Member;
+import dev.balsa.broker.coordinator.group.state.MemberProfile;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Rebalance;
 import java.util.ArrayList;
@@ -55,7 +57,10 @@ final class Rebalancer {
         SortedMap<UUID, Integer> covered = subscriptions.subscribedTopics(group);
         Assignor assignor = Assignor.selectByVote(
                 members.stream().map(member -> member.profile().assignor()).toList());
-        List<SortedSet<PartitionKey>> targets = members.isEmpty() ? List.of() : assignor.assign(input(covered));
+        List<SortedSet<PartitionKey>> targets = members.isEmpty()
+                ? List.of()
+                : group.isShare() ? ShareAssignor.assign(input(covered)) : assignor.assign(input(covered));
+        String assignorName = group.isShare() ? MemberProfile.SHARE_ASSIGNOR : assignor.wireName();
 
         long epoch = group.epoch() + 1;
         List<GroupRecord> records = new ArrayList<>();
@@ -68,9 +73,9 @@ final class Rebalancer {
         // An empty group keeps the partition counts, to recognize the partitions that are added before it resumes.
         SortedMap<UUID, Integer> topics =
                 members.isEmpty() && before != null ? subscriptions.lastAssignedTopics(before) : covered;
-        boolean isSame = topics.equals(group.topics()) && assignor.wireName().equals(group.assignor());
+        boolean isSame = topics.equals(group.topics()) && assignorName.equals(group.assignor());
         if (!isSame || !records.isEmpty()) {
-            records.addFirst(new AssignmentMade(group.name(), epoch, assignor.wireName(), topics));
+            records.addFirst(new AssignmentMade(group.name(), epoch, assignorName, topics));
         }
         records.add(new RebalanceRecorded(
                 group.name(),
@@ -111,11 +116,15 @@ final class Rebalancer {
     private @Nullable GroupRecord reconcile(Member member, SortedSet<PartitionKey> target, long epoch) {
         SortedMap<PartitionKey, Long> assigned = new TreeMap<>(member.assigned());
         assigned.keySet().retainAll(target);
+        if (group.isShare()) {
+            // Record locks keep the members apart, so nothing is revoked or awaited.
+            target.forEach(partition -> assigned.putIfAbsent(partition, epoch));
+        }
         SortedMap<PartitionKey, Long> revoking = new TreeMap<>(member.revoking());
         if (member.away()) {
             // The member's process has stopped, so there is no acknowledgement to wait for.
             revoking.clear();
-        } else {
+        } else if (!group.isShare()) {
             member.assigned().forEach((partition, since) -> {
                 if (!target.contains(partition)) {
                     revoking.put(partition, since);

@@ -43,6 +43,11 @@ public interface TopicCatalog {
         return false;
     }
 
+    /** Whether the name is that of a share group in the cluster metadata. */
+    default boolean isShareGroup(String group) {
+        return false;
+    }
+
     /** Whether the ACLs let the subscriber describe the topic. */
     default boolean isVisible(Topic topic, Subscription.Viewer viewer) {
         return false;

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.common.internals.Topic;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,7 +74,9 @@ public final class KnownTopics implements MetadataListener {
                         .equals(current.catalog().image().dynamicConfigs())
                 && delta.replicaChanges().stream().noneMatch(change -> isCut(change.assignment()))
                 && delta.image().security().isSameAs(current.catalog().image().security())) {
-            current = new VersionedCatalog(version, current.catalog());
+            boolean hasSameQueues =
+                    delta.image().queues().equals(current.catalog().image().queues());
+            current = new VersionedCatalog(version, hasSameQueues ? current.catalog() : new Catalog(delta.image()));
         } else {
             current = new VersionedCatalog(version, new Catalog(delta.image()));
             listeners.forEach(Runnable::run);
@@ -129,6 +132,11 @@ public final class KnownTopics implements MetadataListener {
         public boolean isRestoring(UUID topicId) {
             TopicImage topic = image.topic(topicId);
             return topic != null && image.backups().isRestoring(topic.name());
+        }
+
+        @Override
+        public boolean isShareGroup(String group) {
+            return image.queues().hasGroup(group);
         }
 
         @Override

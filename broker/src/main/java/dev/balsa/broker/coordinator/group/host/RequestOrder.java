@@ -33,6 +33,7 @@ final class RequestOrder {
     void check(CoordinatorRequest command) throws FailureException {
         GroupRequest request = command.request();
         boolean changesMembership = request instanceof GroupRequest.Leave
+                || request instanceof GroupRequest.ShareLeave
                 || request instanceof GroupRequest.ClassicJoin
                 || (request instanceof GroupRequest.Heartbeat beat && beat.memberEpoch() == 0);
         MemberKey sender = sender(command);
@@ -84,6 +85,7 @@ final class RequestOrder {
         return switch (command.request()) {
             case GroupRequest.Heartbeat beat -> new MemberKey(beat.group(), beat.memberId());
             case GroupRequest.Leave leave -> new MemberKey(leave.group(), leave.memberId());
+            case GroupRequest.ShareLeave leave -> new MemberKey(leave.group(), leave.memberId());
             case GroupRequest.Classic classic -> new MemberKey(classic.group(), classic.memberId());
             default -> null;
         };

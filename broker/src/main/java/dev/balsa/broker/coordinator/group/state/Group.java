@@ -91,6 +91,13 @@ public record Group(
                 : classic.phase() == ClassicGroup.Phase.STABLE;
     }
 
+    /** Whether the members share their partitions (KIP-932). Such a group is stored only while it has members. */
+    public boolean isShare() {
+        return classic == null
+                && !members.isEmpty()
+                && members.firstEntry().getValue().profile().isShare();
+    }
+
     /** Whether the latest rebalance has no completion record yet. */
     public boolean isRebalancing() {
         return !history.isEmpty() && history.getFirst().completedAtMs() == Rebalance.OPEN;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A group member and its partitions. Invariant: each partition is assigned to or being revoked from at most one member,
- * and assigned to or awaited by at most one.
+ * and assigned to or awaited by at most one. Only the members of a share group have partitions in common.
  *
  * @param replacedIds fenced ids of its static predecessors, newest first, at most {@link #MAX_REPLACED}
  * @param joinEpoch the group epoch when it joined; requests with a lower epoch predate that join

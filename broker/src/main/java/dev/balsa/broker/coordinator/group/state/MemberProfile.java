@@ -17,6 +17,13 @@ public record MemberProfile(
         int sessionTimeoutMs,
         int heartbeatIntervalMs,
         int rebalanceTimeoutMs) {
+    /** The only assignor of share groups, by Kafka's name. No other member can choose it. */
+    public static final String SHARE_ASSIGNOR = "simple";
+
+    public boolean isShare() {
+        return assignor.equals(SHARE_ASSIGNOR);
+    }
+
     public boolean isStatic() {
         return !instanceId.isEmpty();
     }
