@@ -18,6 +18,7 @@ import dev.balsa.proto.internal.v1.CutStep;
 import dev.balsa.proto.v1.PartitionError;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -57,6 +58,11 @@ final class BackupCut {
     private final SortedSet<String> omitted = new TreeSet<>();
     private final SortedSet<Integer> participants = new TreeSet<>();
     private final SortedMap<Integer, List<PartitionAssignment>> captures = new TreeMap<>();
+    private final List<PartitionAssignment> withQueues = new ArrayList<>();
+
+    /** The broker that has captured the queue states, by Raft group id. */
+    private final Map<Long, Integer> queueCaptures = new TreeMap<>();
+
     private MetadataImage image = MetadataImage.EMPTY;
     private long startNanos;
     private long timeoutMs;
@@ -96,6 +102,7 @@ final class BackupCut {
         timeoutMs = transactions.isEmpty() ? timeoutMs : Math.min(timeoutMs, MAX_HOLD_MS);
         return onLeaders(CutStep.CUT_STEP_CAPTURE, transactions, 0)
                 .thenCompose(_ -> captureGroups(before))
+                .thenCompose(_ -> captureQueues())
                 .thenCompose(_ -> capturePartitions())
                 .thenCompose(_ -> releaseCommits())
                 .whenComplete((_, _) -> holdMs = transactions.isEmpty() ? 0 : broker.millisSince(startNanos))
@@ -108,6 +115,10 @@ final class BackupCut {
 
     private CompletableFuture<Void> captureGroups(MetadataImage before) {
         return onLeaders(CutStep.CUT_STEP_CAPTURE, partitions(before, GroupTopic.NAME::equals), maxRetries);
+    }
+
+    private CompletableFuture<Void> captureQueues() {
+        return onLeaders(CutStep.CUT_STEP_CAPTURE_QUEUES, withQueues, maxRetries);
     }
 
     private CompletableFuture<Void> capturePartitions() {
@@ -252,7 +263,18 @@ final class BackupCut {
                     "the cut took more than " + timeoutMs + " ms; look for slow brokers with `balsa cluster health`"));
         }
         AdvanceCutRequest.Builder request = request(step, remainingMs);
-        partitions.forEach(one -> request.addGroupIds(one.partition().group().value()));
+        for (PartitionAssignment one : partitions) {
+            long groupId = one.partition().group().value();
+            request.addGroupIds(groupId);
+            Integer holderId = queueCaptures.get(groupId);
+            if (holderId != null) {
+                if (holderId != brokerId) {
+                    return Futures.failed(Failure.of(
+                            ErrorReason.LEADERSHIP_LOST, "the leader of " + one.id() + " changed during the cut"));
+                }
+                request.addQueueGroupIds(groupId);
+            }
+        }
         participants.add(brokerId);
         return broker.thread()
                 .adopt(broker.peers().advance(brokerId, request.build()))
@@ -268,6 +290,10 @@ final class BackupCut {
                             captures.computeIfAbsent(brokerId, _ -> new ArrayList<>())
                                     .add(partitions.get(i));
                             sizeBytes += result.getSizeBytes();
+                        } else if (step == CutStep.CUT_STEP_CAPTURE_QUEUES) {
+                            queueCaptures.put(request.getGroupIds(i), brokerId);
+                        } else if (result.getHasQueues()) {
+                            withQueues.add(partitions.get(i));
                         }
                     }
                     return first == null

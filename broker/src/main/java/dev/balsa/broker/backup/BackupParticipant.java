@@ -17,6 +17,7 @@ import dev.balsa.broker.objectstore.ObjectStoreFailures;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.backup.PartitionCaptures;
+import dev.balsa.broker.partition.producerstate.SavedQueues;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.proto.internal.v1.AdvanceCutRequest;
@@ -33,6 +34,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -47,6 +49,7 @@ import java.util.function.Function;
 public final class BackupParticipant implements AutoCloseable {
     private static final long LEASE_MS = 60_000;
     private static final long UPLOAD_WAIT_MS = 500;
+    private static final CutResult DONE = CutResult.getDefaultInstance();
 
     /** ReadIndex wakes a quiescent group, and thousands at once would delay the heartbeats of the active ones. */
     private static final int MAX_CONCURRENT_READS = 512;
@@ -83,7 +86,12 @@ public final class BackupParticipant implements AutoCloseable {
                             store -> store.head(objects.keys().manifest(cut.id)));
                     yield forEachGroup(request, group -> usable.thenCompose(_ -> check(group, deadlineNanos)));
                 }
-                case CUT_STEP_CAPTURE -> forEachGroup(request, group -> cut.capture(group, deadlineNanos));
+                case CUT_STEP_CAPTURE_QUEUES -> forEachGroup(request, group -> cut.captureQueues(group, deadlineNanos));
+                case CUT_STEP_CAPTURE -> {
+                    Set<Long> withQueues = Set.copyOf(request.getQueueGroupIdsList());
+                    yield forEachGroup(
+                            request, group -> cut.capture(group, withQueues.contains(group.value()), deadlineNanos));
+                }
                 case CUT_STEP_RELEASE -> forEachGroup(request, group -> cut.release(group, deadlineNanos));
                 case CUT_STEP_DISCARD -> {
                     cut.discard();
@@ -139,11 +147,10 @@ public final class BackupParticipant implements AutoCloseable {
         return cut;
     }
 
-    /** @param step returns the size in bytes of what it has captured */
     private CompletableFuture<AdvanceCutResponse> forEachGroup(
-            AdvanceCutRequest request, Function<RaftGroupId, CompletableFuture<Long>> step) {
+            AdvanceCutRequest request, Function<RaftGroupId, CompletableFuture<CutResult>> step) {
         // A replica that stops may never respond.
-        CompletableFuture<Long> expired = thread.delay(request.getTimeoutMs())
+        CompletableFuture<CutResult> expired = thread.delay(request.getTimeoutMs())
                 .thenCompose(_ -> Futures.failed(Failure.of(
                         ErrorReason.COMMIT_TIMEOUT, "it did not respond in time; see `balsa cluster health`")));
         return thread.inBatches(
@@ -151,10 +158,7 @@ public final class BackupParticipant implements AutoCloseable {
                         MAX_CONCURRENT_READS,
                         id -> (expired.isDone()
                                         ? expired
-                                        : step.apply(new RaftGroupId(id)).applyToEither(expired, size -> size))
-                                .thenApply(size -> CutResult.newBuilder()
-                                        .setSizeBytes(size)
-                                        .build())
+                                        : step.apply(new RaftGroupId(id)).applyToEither(expired, result -> result))
                                 .exceptionally(thrown -> CutResult.newBuilder()
                                         .setError(error(thrown))
                                         .build()))
@@ -162,19 +166,16 @@ public final class BackupParticipant implements AutoCloseable {
                         AdvanceCutResponse.newBuilder().addAllResults(results).build());
     }
 
-    private CompletableFuture<Long> check(RaftGroupId group, long deadlineNanos) {
+    private CompletableFuture<CutResult> check(RaftGroupId group, long deadlineNanos) {
         PartitionReplica replica = sources.replicas.find(group);
         if (replica != null) {
-            var passed = new CompletableFuture<Long>();
-            replica.awaitBarrier(
-                    deadlineNanos,
-                    () -> passed.complete(0L),
-                    failure -> passed.completeExceptionally(failure.toException()));
-            return passed;
+            return replica.hasQueueState(deadlineNanos)
+                    .thenApply(hasQueues ->
+                            CutResult.newBuilder().setHasQueues(hasQueues).build());
         }
         Coordinator groups = sources.groups.find(group);
         Coordinator coordinator = groups == null ? sources.transactions.find(group) : groups;
-        return coordinator == null ? noReplica() : coordinator.listener().read(_ -> 0L, 0, deadlineNanos);
+        return coordinator == null ? noReplica() : coordinator.listener().read(_ -> DONE, 0, deadlineNanos);
     }
 
     private static <T> CompletableFuture<T> noReplica() {
@@ -200,6 +201,7 @@ public final class BackupParticipant implements AutoCloseable {
     private final class Cut {
         private final String id;
         private final Map<RaftGroupId, PartitionId> partitions = new HashMap<>();
+        private final Map<RaftGroupId, SavedQueues> queues = new ConcurrentSkipListMap<>();
         private final Map<RaftGroupId, CompletableFuture<CoordinatorCapture>> coordinators =
                 new ConcurrentSkipListMap<>();
         private final Map<RaftGroupId, TransactionCoordinator> holds = new TreeMap<>();
@@ -213,7 +215,18 @@ public final class BackupParticipant implements AutoCloseable {
             this.id = id;
         }
 
-        CompletableFuture<Long> capture(RaftGroupId group, long deadlineNanos) {
+        CompletableFuture<CutResult> captureQueues(RaftGroupId group, long deadlineNanos) {
+            PartitionReplica replica = sources.replicas.find(group);
+            return replica == null
+                    ? noReplica()
+                    : replica.captureQueues(deadlineNanos).thenApply(states -> {
+                        // A delayed duplicate may run after other partitions have been captured.
+                        queues.putIfAbsent(group, states);
+                        return DONE;
+                    });
+        }
+
+        CompletableFuture<CutResult> capture(RaftGroupId group, boolean hasQueues, long deadlineNanos) {
             if (!equals(cuts.get(id))) {
                 return lost();
             }
@@ -230,25 +243,30 @@ public final class BackupParticipant implements AutoCloseable {
             if (replica == null) {
                 return noReplica();
             }
+            SavedQueues states = hasQueues ? queues.get(group) : SavedQueues.NONE;
+            if (states == null) {
+                return lost();
+            }
             partitions.put(group, replica.partition());
             // The name may by now be that of a recreated topic.
             return sources.partitions
-                    .capture(id, replica.partition(), LEASE_MS)
+                    .capture(id, replica.partition(), states, LEASE_MS)
                     .thenCompose(size -> replica.equals(sources.replicas.find(replica.partition()))
-                            ? CompletableFuture.completedFuture(size)
+                            ? CompletableFuture.completedFuture(
+                                    CutResult.newBuilder().setSizeBytes(size).build())
                             : noReplica());
         }
 
-        private CompletableFuture<Long> keep(RaftGroupId group, CompletableFuture<CoordinatorCapture> capture) {
+        private CompletableFuture<CutResult> keep(RaftGroupId group, CompletableFuture<CoordinatorCapture> capture) {
             coordinators.put(group, capture);
-            return capture.thenApply(_ -> 0L);
+            return capture.thenApply(_ -> DONE);
         }
 
-        CompletableFuture<Long> release(RaftGroupId group, long deadlineNanos) {
+        CompletableFuture<CutResult> release(RaftGroupId group, long deadlineNanos) {
             TransactionCoordinator coordinator = holds.remove(group);
             return coordinator == null
                     ? lost()
-                    : coordinator.releaseCommits(id, deadlineNanos).thenApply(_ -> 0L);
+                    : coordinator.releaseCommits(id, deadlineNanos).thenApply(_ -> DONE);
         }
 
         /** The future never fails. */

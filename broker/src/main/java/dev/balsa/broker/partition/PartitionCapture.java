@@ -5,6 +5,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.producerstate.CapturedState;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
+import dev.balsa.broker.partition.producerstate.SavedQueues;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.CompactedPrefix;
 import dev.balsa.log.LogPin;
@@ -34,7 +35,12 @@ public record PartitionCapture(
      * @throws FailureException if this replica lacks records
      */
     static PartitionCapture of(
-            PartitionLog log, CommittedProducers producers, int term, long logStartOffset, long endOffset)
+            PartitionLog log,
+            CommittedProducers producers,
+            int term,
+            long logStartOffset,
+            long endOffset,
+            SavedQueues queues)
             throws FailureException {
         // The segments, and with them the log start, can be ahead of the applied entries.
         long startOffset = Math.min(logStartOffset, endOffset);
@@ -46,7 +52,7 @@ public record PartitionCapture(
                     .toException();
         }
         producers.onCompacted(log.compacted().endOffset());
-        CapturedState state = CapturedState.of(producers, startOffset);
+        CapturedState state = CapturedState.of(producers, startOffset, queues);
         LogPin pin = log.pin(Math.max(startOffset, state.remote().endOffset()));
         return new PartitionCapture(
                 log,

@@ -32,6 +32,7 @@ import dev.balsa.broker.partition.producerstate.ProducerListing;
 import dev.balsa.broker.partition.producerstate.ProducerSnapshots;
 import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
+import dev.balsa.broker.partition.producerstate.SavedQueues;
 import dev.balsa.broker.partition.queue.PartitionQueues;
 import dev.balsa.broker.partition.retention.ControlPath;
 import dev.balsa.broker.partition.retention.RecordDeletion;
@@ -69,6 +70,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 
 /**
  * One replica of a partition. Dispatches Raft events to the produce and read paths so that a producer can read its
@@ -321,13 +323,32 @@ public final class PartitionReplica implements TransactionParticipant {
         group.execute(() -> reads.awaitBarrier(deadlineNanos, passed, failed));
     }
 
+    /** Tells whether a backup has to {@link #captureQueues}, after a {@linkplain #awaitBarrier barrier}. */
+    public CompletableFuture<Boolean> hasQueueState(long deadlineNanos) {
+        return afterBarrier(deadlineNanos, () -> producers.hasQueues() || producers.queuesLostOffset() > 0);
+    }
+
+    /** Captures the queues after a {@linkplain #awaitBarrier barrier}. */
+    public CompletableFuture<SavedQueues> captureQueues(long deadlineNanos) {
+        return afterBarrier(deadlineNanos, producers::captureQueues);
+    }
+
+    private <T> CompletableFuture<T> afterBarrier(long deadlineNanos, Supplier<T> read) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        awaitBarrier(
+                deadlineNanos,
+                () -> result.complete(read.get()),
+                failure -> result.completeExceptionally(failure.toException()));
+        return result;
+    }
+
     /** Captures the partition after a {@linkplain #awaitBarrier barrier}. */
-    public CompletableFuture<PartitionCapture> capture(long deadlineNanos) {
+    public CompletableFuture<PartitionCapture> capture(SavedQueues queues, long deadlineNanos) {
         CompletableFuture<PartitionCapture> captured = new CompletableFuture<>();
         Runnable capture = () -> {
             try {
                 captured.complete(PartitionCapture.of(
-                        log, producers, leadership.term(), reads.startOffset(), reads.highWatermark()));
+                        log, producers, leadership.term(), reads.startOffset(), reads.highWatermark(), queues));
             } catch (FailureException e) {
                 captured.completeExceptionally(e);
             }

@@ -79,8 +79,8 @@ public final class ReplicaRecovery {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         AppendState context = new AppendState(compactedOffset(), 0, log.deletedOffset(), 0);
-        return saver.replace(StateTruncation.afterPrefix(lastIndex, context.nextOffset()), List.of(), restore)
-                .thenApply(_ -> Optional.of(context));
+        Saved state = StateTruncation.afterPrefix(producers.captureQueues(), lastIndex, context.nextOffset());
+        return saver.replace(state, List.of(), restore).thenApply(_ -> Optional.of(context));
     }
 
     private boolean mayChange(int forcedTerm) {

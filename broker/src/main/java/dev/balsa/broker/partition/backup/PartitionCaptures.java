@@ -6,6 +6,7 @@ import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.partition.PartitionCapture;
 import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.producerstate.SavedQueues;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.log.schedule.BackgroundScheduler;
 import dev.balsa.log.schedule.BackgroundTask;
@@ -94,7 +95,7 @@ public final class PartitionCaptures {
      *
      * @return the estimated size in bytes; fails with a {@link Failure} like a linearizable read
      */
-    public CompletableFuture<Long> capture(String cutId, PartitionId partition, long leaseMs) {
+    public CompletableFuture<Long> capture(String cutId, PartitionId partition, SavedQueues queues, long leaseMs) {
         PartitionReplica replica = replicas.find(partition);
         if (replica == null) {
             return CompletableFuture.failedFuture(
@@ -102,7 +103,7 @@ public final class PartitionCaptures {
                             .toException());
         }
         Cut cut = open(cutId, leaseMs);
-        return replica.capture(scheduler.nanos() + BARRIER_NANOS).thenApply(capture -> {
+        return replica.capture(queues, scheduler.nanos() + BARRIER_NANOS).thenApply(capture -> {
             hold(cut, capture);
             return capture.estimateBytes();
         });

@@ -50,7 +50,9 @@ record RestoredLog(PartitionBackup backup, Configuration voters) {
             }
             in.put(in.position(), withIndex(header, index).encode());
             Entry entry = EntryFrame.decode(in);
-            boolean namesOriginal = entry.kind() == EntryKind.CONFIGURATION || entry.kind() == EntryKind.TIERED;
+            boolean namesOriginal = entry.kind() == EntryKind.CONFIGURATION
+                    || entry.kind() == EntryKind.TIERED
+                    || entry.kind() == EntryKind.SHARE;
             entries.add(
                     namesOriginal
                             ? EntryFrame.control(

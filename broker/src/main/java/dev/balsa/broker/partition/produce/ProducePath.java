@@ -255,6 +255,8 @@ public final class ProducePath {
             producers.applyCompaction(entry);
         } else if (entry.kind() == EntryKind.TIERED) {
             producers.applyTiered(entry);
+        } else if (entry.kind() == EntryKind.SHARE) {
+            producers.applyShare(entry);
         } else if (entry.kind() == EntryKind.LOG_START) {
             producers.applyLogStart(entry.index(), appendTimeMs, ControlPayload.logStart(entry));
         } else {

@@ -11,25 +11,36 @@ import java.util.List;
  * belong to other producers where it is restored.
  */
 public record CapturedState(
-        List<AbortedChunk> aborted, List<OpenTransaction> open, CompactionState compaction, RemoteSegments remote) {
-    /** Event loop only. */
-    public static CapturedState of(CommittedProducers producers, long logStartOffset) {
+        List<AbortedChunk> aborted,
+        List<OpenTransaction> open,
+        CompactionState compaction,
+        RemoteSegments remote,
+        SavedQueues queues) {
+    /**
+     * Event loop only.
+     *
+     * @param queues captured earlier, so that the backup has the results and dead letters of their finished records
+     */
+    public static CapturedState of(CommittedProducers producers, long logStartOffset, SavedQueues queues) {
         CommittedTransactions transactions = producers.transactions();
         return new CapturedState(
                 transactions.aborted().all(),
                 transactions.open(),
                 producers.compaction(),
-                RemoteSegments.of(producers.remote().segments(), logStartOffset));
+                RemoteSegments.of(producers.remote().segments(), logStartOffset),
+                queues);
     }
 
-    /** Encodes the producer snapshot of a log that ends here, with the open transactions aborted. */
+    /** Encodes the producer snapshot of a log that ends here, with the open transactions aborted and no locks. */
     public byte[] encode(long lastIndex, long endOffset) throws IOException {
         AbortedTransactions all = new AbortedTransactions(aborted);
         for (OpenTransaction transaction : open) {
             // Ranges with one end offset share a chunk, so the stable offsets between them do not matter.
             all.add(new AbortedRange(transaction.producerId(), transaction.firstOffset(), endOffset), endOffset);
         }
-        Saved state = Saved.of(lastIndex, List.of(), 0, all.all(), compaction).withRemote(remote);
+        Saved state = Saved.of(lastIndex, List.of(), 0, all.all(), compaction)
+                .withRemote(remote)
+                .withQueues(queues.withoutLocks());
         try (InputStream bytes = ProducerSnapshotCodec.encode(state)) {
             return bytes.readAllBytes();
         }

@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition.producerstate;
 
 import dev.balsa.broker.metadata.TransactionMarker;
+import dev.balsa.broker.partition.queuestate.QueueStates;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.TieredPayload;
 import dev.balsa.raft.log.Entry;
@@ -28,6 +29,9 @@ public final class CommittedProducers {
     private boolean isCompactionChanged;
     private RemoteSegments remote = RemoteSegments.NONE;
     private RemoteSegments savedRemote = RemoteSegments.NONE;
+    private @Nullable QueueStates queues;
+    private long queuesLostOffset;
+    private long savedQueuesLostOffset;
 
     /** @param store reads a saved row by its {@linkplain ProducerRow#key key} */
     public CommittedProducers(
@@ -49,6 +53,9 @@ public final class CommittedProducers {
         compaction = saved.compaction();
         remote = saved.remote();
         savedRemote = remote;
+        queues = saved.queues().rows().isEmpty() ? null : saved.queues().decode();
+        queuesLostOffset = saved.queues().lostOffset();
+        savedQueuesLostOffset = queuesLostOffset;
         rows.restore(saved);
         lastAppendTimeMs = saved.producers().stream()
                 .max(Comparator.comparingLong(ProducerState::index))
@@ -112,7 +119,8 @@ public final class CommittedProducers {
                         rows.hasEvicted() ? Math.max(1, rows.count() - byKey.size()) : 0,
                         transactions.aborted().all(),
                         compaction)
-                .withRemote(remote);
+                .withRemote(remote)
+                .withQueues(captureQueues());
     }
 
     /** Applies an entry without a producer id, which only advances the index and time. */
@@ -136,6 +144,46 @@ public final class CommittedProducers {
             advance(index, appendTimeMs);
             transactions.aborted().dropBefore(logStartOffset);
             remote = remote.startingAt(logStartOffset);
+            if (logStartOffset >= queuesLostOffset) {
+                forgetQueueLoss();
+            }
+        }
+    }
+
+    /** The result is replaced when a snapshot is restored. */
+    public QueueStates queues() {
+        if (queues == null) {
+            queues = new QueueStates();
+        }
+        return queues;
+    }
+
+    /** Whether any queue has state in this partition. */
+    public boolean hasQueues() {
+        return queues != null && !queues.isEmpty();
+    }
+
+    public SavedQueues captureQueues() {
+        return queues == null
+                ? new SavedQueues(List.of(), queuesLostOffset)
+                : SavedQueues.of(queues.capture(), queuesLostOffset);
+    }
+
+    /** As {@link SavedQueues#lostOffset}. */
+    public long queuesLostOffset() {
+        return queuesLostOffset;
+    }
+
+    /** Call it once the loss affects no queue. */
+    public void forgetQueueLoss() {
+        queuesLostOffset = 0;
+    }
+
+    /** Applies a SHARE entry. */
+    public void applyShare(Entry entry) {
+        if (isNew(entry.index())) {
+            advance(entry.index(), EntryFrame.appendTimeMs(entry));
+            queues().apply(EntryFrame.payload(entry), lastAppendTimeMs);
         }
     }
 
@@ -224,7 +272,11 @@ public final class CommittedProducers {
     }
 
     boolean hasChanges() {
-        return rows.hasChanges() || isCompactionChanged;
+        return rows.hasChanges() || isCompactionChanged || hasQueueChanges();
+    }
+
+    private boolean hasQueueChanges() {
+        return queuesLostOffset != savedQueuesLostOffset || (queues != null && queues.hasChanges());
     }
 
     /** Returns and clears the changes since the previous call. */
@@ -232,13 +284,16 @@ public final class CommittedProducers {
         isCompactionChanged = false;
         RemoteSegments remoteBefore = savedRemote;
         savedRemote = remote;
+        SavedQueues changedQueues = hasQueueChanges() ? SavedQueues.of(queues().takeChanges(), queuesLostOffset) : null;
+        savedQueuesLostOffset = queuesLostOffset;
         return new ProducerStateStore.Change(
                 appliedIndex,
                 rows.takeChanges(),
                 transactions.aborted().takeChanges(),
                 compaction,
                 remoteBefore,
-                remote);
+                remote,
+                changedQueues);
     }
 
     private boolean isNew(long index) {

@@ -3,6 +3,7 @@ package dev.balsa.broker.partition.producerstate;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore.Saved;
 import dev.balsa.broker.replication.store.PieceStream;
 import dev.balsa.broker.replication.store.SnapshotSource;
+import dev.balsa.broker.replication.store.StateKeys;
 import dev.balsa.log.RemoteSegment;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -25,13 +26,15 @@ import org.jspecify.annotations.Nullable;
  * list of {@link ProducerState}. Version 2 adds lists of {@link TransactionState} and {@link AbortedChunk}; it is
  * written only if they have elements. Version 3 adds a list of one {@link CompactionState}; it is written only for a
  * compacted partition. Version 4 adds lists of {@link RemoteSegment} and of the offsets of one {@link RemoteSegments};
- * it is written only for a tiered partition.
+ * it is written only for a tiered partition. Version 5 adds lists of {@link SavedQueues.Row} and of one {@link
+ * SavedQueues#lostOffset}; it is written only for a partition with queues.
  */
 final class ProducerSnapshotCodec {
     private static final int WITHOUT_TRANSACTIONS = 1;
     private static final int WITHOUT_COMPACTION = 2;
     private static final int WITHOUT_TIERING = 3;
-    private static final int VERSION = 4;
+    private static final int WITHOUT_QUEUES = 4;
+    private static final int VERSION = 5;
 
     /** Returns encoded elements one by one, and null at the end. */
     @FunctionalInterface
@@ -75,8 +78,10 @@ final class ProducerSnapshotCodec {
         int version = state.compaction().isCompacted()
                 ? WITHOUT_TIERING
                 : hasTransactions ? WITHOUT_COMPACTION : WITHOUT_TRANSACTIONS;
-        if (!state.remote().isEmpty()) {
+        if (!state.queues().equals(SavedQueues.NONE)) {
             version = VERSION;
+        } else if (!state.remote().isEmpty()) {
+            version = WITHOUT_QUEUES;
         }
         Queue<Elements> lists = new ArrayDeque<>(List.of(producers));
         if (version >= WITHOUT_COMPACTION) {
@@ -86,9 +91,13 @@ final class ProducerSnapshotCodec {
         if (version >= WITHOUT_TIERING) {
             lists.add(Elements.of(List.of(state.compaction()), CompactionState::encode));
         }
-        if (version == VERSION) {
+        if (version >= WITHOUT_QUEUES) {
             lists.add(Elements.of(state.remote().segments(), RemoteSegment::encode));
             lists.add(Elements.of(List.of(state.remote()), RemoteSegments::encodeOffsets));
+        }
+        if (version == VERSION) {
+            lists.add(Elements.of(state.queues().rows(), SavedQueues.Row::encode));
+            lists.add(Elements.of(List.of(state.queues().lostOffset()), StateKeys::value));
         }
         return new Encoder(
                 ByteBuffer.allocate(4 + 8)
@@ -172,13 +181,15 @@ final class ProducerSnapshotCodec {
             } else {
                 compaction.add(CompactionState.NONE);
             }
-            RemoteSegments remote = version == VERSION ? remote(in) : RemoteSegments.NONE;
+            RemoteSegments remote = version >= WITHOUT_QUEUES ? remote(in) : RemoteSegments.NONE;
+            SavedQueues queues = version == VERSION ? queues(in) : SavedQueues.NONE;
             int checksum = (int) crc.getValue();
             if (in.readInt() != checksum || in.read() >= 0 || appliedIndex < 0 || compaction.size() != 1) {
                 throw new IOException("the producer snapshot is corrupt");
             }
             return Saved.of(appliedIndex, List.of(), 0, aborted, compaction.getFirst())
-                    .withRemote(remote);
+                    .withRemote(remote)
+                    .withQueues(queues);
         } catch (EOFException | IllegalArgumentException e) {
             throw new IOException("the producer snapshot is corrupt: " + e, e);
         }
@@ -190,6 +201,14 @@ final class ProducerSnapshotCodec {
         list(in, bytes -> segments.add(RemoteSegment.decode(bytes)));
         list(in, offsets::add);
         return RemoteSegments.decode(segments, offsets.size() == 1 ? offsets.getFirst() : new byte[0]);
+    }
+
+    private static SavedQueues queues(DataInputStream in) throws IOException {
+        List<SavedQueues.Row> rows = new ArrayList<>();
+        List<byte[]> offsets = new ArrayList<>();
+        list(in, bytes -> rows.add(SavedQueues.Row.decode(bytes)));
+        list(in, offsets::add);
+        return new SavedQueues(rows, SavedQueues.number(offsets.size() == 1 ? offsets.getFirst() : new byte[0]));
     }
 
     private static void list(DataInputStream in, Visitor<byte[]> visitor) throws IOException {

@@ -110,12 +110,14 @@ public final class ProducerSnapshots implements GroupSnapshots {
             // Outdated sequence numbers would let duplicates through, so the old state is dropped entirely.
             LOG.warn(
                     "{}: both the producer state and its snapshot file are lost; rebuilding from the retained log."
-                            + " Producers without a batch after index {} are treated as expired",
+                            + " Producers without a batch after index {} are treated as expired, and the counters of queues restart",
                     group,
                     snapshot.id().index());
             AppendState start = AppendState.after(snapshot);
+            RemoteSegments remote = RemoteSegments.lost(start.logStartOffset(), start.nextOffset());
             state = new ProducerStateStore.Saved(snapshot.id().index(), List.of())
-                    .withRemote(RemoteSegments.lost(start.logStartOffset(), start.nextOffset()));
+                    .withRemote(remote)
+                    .withQueues(new SavedQueues(List.of(), remote.lostOffset()));
             store.replace(group, state);
         } else if (staged != null) {
             state = store.install(group, snapshot.id());

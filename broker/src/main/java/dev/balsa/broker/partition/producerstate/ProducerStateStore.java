@@ -104,6 +104,7 @@ public interface ProducerStateStore {
             List<AbortedChunk> aborted,
             CompactionState compaction,
             RemoteSegments remote,
+            SavedQueues queues,
             long evictedRows) {
         public static final Saved NONE = new Saved(0, List.of());
 
@@ -113,7 +114,7 @@ public interface ProducerStateStore {
             aborted = List.copyOf(aborted);
         }
 
-        /** The state of a partition without remote segments. */
+        /** The state of a partition without remote segments or queues. */
         public Saved(
                 long appliedIndex,
                 List<ProducerState> producers,
@@ -121,7 +122,15 @@ public interface ProducerStateStore {
                 List<AbortedChunk> aborted,
                 CompactionState compaction,
                 long evictedRows) {
-            this(appliedIndex, producers, transactions, aborted, compaction, RemoteSegments.NONE, evictedRows);
+            this(
+                    appliedIndex,
+                    producers,
+                    transactions,
+                    aborted,
+                    compaction,
+                    RemoteSegments.NONE,
+                    SavedQueues.NONE,
+                    evictedRows);
         }
 
         /** The state of a partition that was never compacted. */
@@ -151,7 +160,11 @@ public interface ProducerStateStore {
         }
 
         public Saved withRemote(RemoteSegments segments) {
-            return new Saved(appliedIndex, producers, transactions, aborted, compaction, segments, evictedRows);
+            return new Saved(appliedIndex, producers, transactions, aborted, compaction, segments, queues, evictedRows);
+        }
+
+        public Saved withQueues(SavedQueues states) {
+            return new Saved(appliedIndex, producers, transactions, aborted, compaction, remote, states, evictedRows);
         }
 
         List<ProducerRow> rows() {
@@ -172,7 +185,8 @@ public interface ProducerStateStore {
                     RowChanges.of(aborted),
                     compaction,
                     RemoteSegments.NONE,
-                    remote);
+                    remote,
+                    queues.equals(SavedQueues.NONE) ? null : queues);
         }
     }
 
@@ -181,6 +195,7 @@ public interface ProducerStateStore {
      * @param rows keyed by {@link ProducerRow#key}
      * @param aborted keyed by {@link AbortedChunk#key}
      * @param remoteBefore as saved before this change, so that only the difference is written
+     * @param queues null if they are unchanged
      */
     record Change(
             long appliedIndex,
@@ -188,5 +203,6 @@ public interface ProducerStateStore {
             RowChanges<AbortedChunk> aborted,
             CompactionState compaction,
             RemoteSegments remoteBefore,
-            RemoteSegments remote) {}
+            RemoteSegments remote,
+            @Nullable SavedQueues queues) {}
 }

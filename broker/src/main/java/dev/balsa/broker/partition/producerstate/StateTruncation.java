@@ -42,18 +42,20 @@ public final class StateTruncation {
                 aborted(state.aborted(), endOffset),
                 compaction(state.compaction(), endOffset),
                 state.remote().truncatedTo(endOffset),
+                state.queues().truncatedTo(endOffset),
                 state.evictedRows());
     }
 
     /** Returns the state of an empty log after a compacted prefix, which has neither open nor aborted transactions. */
-    public static Saved afterPrefix(long lastIndex, long prefixEndOffset) {
+    public static Saved afterPrefix(SavedQueues queues, long lastIndex, long prefixEndOffset) {
         return new Saved(
-                lastIndex,
-                List.of(),
-                List.of(),
-                List.of(),
-                new CompactionState(prefixEndOffset, 0, prefixEndOffset),
-                0);
+                        lastIndex,
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        new CompactionState(prefixEndOffset, 0, prefixEndOffset),
+                        0)
+                .withQueues(queues.truncatedTo(prefixEndOffset));
     }
 
     private static List<ProducerState> producers(List<ProducerState> producers, long lastIndex) {

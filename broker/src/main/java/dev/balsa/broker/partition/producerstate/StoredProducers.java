@@ -55,6 +55,8 @@ public final class StoredProducers implements ProducerStateStore {
     private static final byte COMPACTION = 7;
     private static final byte REMOTE_SEGMENT = 8;
     private static final byte REMOTE_OFFSETS = 9;
+    private static final byte QUEUE = 10;
+    private static final byte QUEUES_LOST = 11;
 
     /** Most partitions have fewer rows, and then never read the store on their event loop. */
     private static final int LOADED_ROWS = 16;
@@ -120,7 +122,8 @@ public final class StoredProducers implements ProducerStateStore {
             }
         }
         return Saved.of(rest.appliedIndex(), loaded, evicted, rest.aborted(), rest.compaction())
-                .withRemote(rest.remote());
+                .withRemote(rest.remote())
+                .withQueues(rest.queues());
     }
 
     private Saved readWithoutRows(RaftGroupId group) throws IOException {
@@ -137,7 +140,21 @@ public final class StoredProducers implements ProducerStateStore {
                         0,
                         aborted,
                         compaction == null ? CompactionState.NONE : decode(group, compaction, CompactionState::decode))
-                .withRemote(readRemote(group));
+                .withRemote(readRemote(group))
+                .withQueues(readQueues(group));
+    }
+
+    private SavedQueues readQueues(RaftGroupId group) throws IOException {
+        byte[] lostOffset = store.get(Family.PRODUCERS, StateKeys.row(group, QUEUES_LOST, 0));
+        if (lostOffset == null) {
+            return SavedQueues.NONE;
+        }
+        List<SavedQueues.Row> rows = new ArrayList<>();
+        store.scan(
+                Family.PRODUCERS,
+                StateKeys.table(group, QUEUE),
+                (_, value) -> rows.add(decode(group, value, SavedQueues.Row::decode)));
+        return new SavedQueues(rows, decode(group, lostOffset, SavedQueues::number));
     }
 
     private RemoteSegments readRemote(RaftGroupId group) throws IOException {
@@ -295,7 +312,22 @@ public final class StoredProducers implements ProducerStateStore {
         if (!change.remote().equals(change.remoteBefore())) {
             addRemote(batch, group, change);
         }
+        if (change.queues() != null) {
+            addQueues(batch, group, change.queues());
+        }
         return batch.put(Family.PRODUCERS, StateKeys.applied(group), StateKeys.value(change.appliedIndex()));
+    }
+
+    private static void addQueues(StateBatch batch, RaftGroupId group, SavedQueues changes) {
+        for (SavedQueues.Row row : changes.rows()) {
+            byte[] key = StateKeys.row(group, QUEUE, row.queueId());
+            if (row.state().isEmpty()) {
+                batch.delete(Family.PRODUCERS, key);
+            } else {
+                batch.put(Family.PRODUCERS, key, row.encode());
+            }
+        }
+        batch.put(Family.PRODUCERS, StateKeys.row(group, QUEUES_LOST, 0), StateKeys.value(changes.lostOffset()));
     }
 
     private static void addRemote(StateBatch batch, RaftGroupId group, Change change) {
@@ -392,7 +424,17 @@ public final class StoredProducers implements ProducerStateStore {
     /** Removes the applied index first and writes it last, so that a partly written state is never loaded. */
     private void restore(RaftGroupId group, SnapshotSource snapshot) throws IOException {
         BatchWriter rows = new BatchWriter(store);
-        clear(rows.batch(), group, PRODUCER, TRANSACTION, ABORTED, COMPACTION, REMOTE_SEGMENT, REMOTE_OFFSETS)
+        clear(
+                        rows.batch(),
+                        group,
+                        PRODUCER,
+                        TRANSACTION,
+                        ABORTED,
+                        COMPACTION,
+                        REMOTE_SEGMENT,
+                        REMOTE_OFFSETS,
+                        QUEUE,
+                        QUEUES_LOST)
                 .delete(Family.PRODUCERS, StateKeys.applied(group));
         Saved rest = ProducerSnapshotCodec.decode(
                 snapshot, row -> rows.put(Family.PRODUCERS, key(group, row.key()), row.encode()));
@@ -418,7 +460,8 @@ public final class StoredProducers implements ProducerStateStore {
     }
 
     private void writeReplacement(RaftGroupId group, Saved state, List<Long> removedKeys) throws IOException {
-        StateBatch batch = clear(new StateBatch(), group, ABORTED, COMPACTION, REMOTE_SEGMENT, REMOTE_OFFSETS);
+        StateBatch batch =
+                clear(new StateBatch(), group, ABORTED, COMPACTION, REMOTE_SEGMENT, REMOTE_OFFSETS, QUEUE, QUEUES_LOST);
         if (state.evictedRows() == 0) {
             clear(batch, group, PRODUCER, TRANSACTION);
         }

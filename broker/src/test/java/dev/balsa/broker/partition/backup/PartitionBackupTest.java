@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TransactionMarker;
+import dev.balsa.broker.partition.producerstate.SavedQueues;
 import dev.balsa.broker.replication.retention.CompactionPolicy;
 import dev.balsa.broker.replication.retention.RetentionPolicy;
 import dev.balsa.broker.replication.retention.TieringPolicy;
@@ -88,7 +89,7 @@ class PartitionBackupTest {
         end(SOURCE, 4, false);
         List<String> expected = cluster.read(SOURCE);
         fill(SOURCE, 3);
-        cluster.await(cut.captures().capture(cut.id(), cut.partition(), LEASE_MS));
+        cluster.await(cut.captures().capture(cut.id(), cut.partition(), SavedQueues.NONE, LEASE_MS));
 
         String copy = assertRestores(expected, cluster.await(cut.upload()));
 
@@ -426,7 +427,7 @@ class PartitionBackupTest {
                 cluster.node(1).captures,
                 "backup" + ++names,
                 cluster.leader(topic).partition());
-        cluster.await(cut.captures().capture(cut.id(), cut.partition(), LEASE_MS));
+        cluster.await(cut.captures().capture(cut.id(), cut.partition(), SavedQueues.NONE, LEASE_MS));
         return cut;
     }
 

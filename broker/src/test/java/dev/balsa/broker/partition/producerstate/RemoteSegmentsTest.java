@@ -96,7 +96,8 @@ class RemoteSegmentsTest {
                                 RowChanges.of(List.of()),
                                 CompactionState.NONE,
                                 saved,
-                                state),
+                                state,
+                                /* queues= */ null),
                         () -> {});
                 saved = state;
                 Saved loaded = store.load(GROUP);
