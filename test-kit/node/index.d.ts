@@ -28,7 +28,16 @@ export class ControlError extends Error {
 /** A key or value. Bytes must be UTF-8. */
 export type Text = string | Uint8Array;
 
-export type Operation = 'produce' | 'fetch' | 'commit' | 'join' | 'heartbeat' | 'end_transaction' | 'metadata';
+export type Operation =
+  | 'produce'
+  | 'fetch'
+  | 'commit'
+  | 'join'
+  | 'heartbeat'
+  | 'end_transaction'
+  | 'metadata'
+  | 'receive'
+  | 'acknowledge';
 
 export interface Filters {
   clientId?: string;

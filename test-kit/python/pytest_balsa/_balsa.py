@@ -7,7 +7,9 @@ from typing import Any, Literal, NamedTuple
 
 from ._control import Control, connect
 
-Operation = Literal["produce", "fetch", "commit", "join", "heartbeat", "end_transaction", "metadata"]
+Operation = Literal[
+    "produce", "fetch", "commit", "join", "heartbeat", "end_transaction", "metadata", "receive", "acknowledge"
+]
 Text = str | bytes
 Field = str | int | bool | None
 

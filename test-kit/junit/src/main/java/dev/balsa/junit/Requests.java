@@ -44,6 +44,16 @@ public final class Requests {
         return on("end_transaction");
     }
 
+    /** Selects requests for the records of a queue. */
+    public static Requests receive() {
+        return on("receive");
+    }
+
+    /** Selects requests that accept, release or reject records of a queue. */
+    public static Requests acknowledge() {
+        return on("acknowledge");
+    }
+
     /** Selects metadata requests. */
     public static Requests metadata() {
         return on("metadata");

@@ -27,6 +27,9 @@ public record InterceptedRequest(
         HEARTBEAT,
         JOIN,
         END_TRANSACTION,
-        METADATA
+        METADATA,
+        RECEIVE,
+        /** Ends locks of a queue. A request that only renews them is not intercepted. */
+        ACKNOWLEDGE
     }
 }

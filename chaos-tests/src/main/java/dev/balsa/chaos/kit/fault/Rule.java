@@ -66,8 +66,24 @@ public record Rule(
         Action action = fields.choice("do", Action.class);
         String on = Arguments.nameOf(operation);
         checkFilter(
-                fields, "topic", operation, Operation.PRODUCE, Operation.FETCH, Operation.COMMIT, Operation.METADATA);
-        checkFilter(fields, "group", operation, Operation.COMMIT, Operation.HEARTBEAT, Operation.JOIN);
+                fields,
+                "topic",
+                operation,
+                Operation.PRODUCE,
+                Operation.FETCH,
+                Operation.COMMIT,
+                Operation.METADATA,
+                Operation.RECEIVE,
+                Operation.ACKNOWLEDGE);
+        checkFilter(
+                fields,
+                "group",
+                operation,
+                Operation.COMMIT,
+                Operation.HEARTBEAT,
+                Operation.JOIN,
+                Operation.RECEIVE,
+                Operation.ACKNOWLEDGE);
         checkFilter(
                 fields, "transactional_id", operation, Operation.PRODUCE, Operation.COMMIT, Operation.END_TRANSACTION);
         checkParameter(fields, "error", action, Action.ERROR);
@@ -103,10 +119,10 @@ public record Rule(
                 description.toString());
     }
 
-    /** Fails all produce and fetch requests for a topic, as if it had no leaders. */
+    /** Fails all writes and reads of a topic, as if it had no leaders. */
     static Rule unavailable(String topic) {
         return new Rule(
-                Set.of(Operation.PRODUCE, Operation.FETCH),
+                Set.of(Operation.PRODUCE, Operation.FETCH, Operation.RECEIVE, Operation.ACKNOWLEDGE),
                 topic,
                 "",
                 "",

@@ -197,7 +197,7 @@ public final class Evidence {
                     }
                 }
             }
-            case COMMIT, HEARTBEAT, JOIN, METADATA -> {}
+            case COMMIT, HEARTBEAT, JOIN, METADATA, RECEIVE, ACKNOWLEDGE -> {}
         }
     }
 
