@@ -20,6 +20,7 @@ import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.api.group.GroupFaultApi;
 import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.api.produce.ProduceApi;
+import dev.balsa.broker.api.queue.QueueAdminApi;
 import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.api.transaction.ProducersApi;
 import dev.balsa.broker.api.transaction.TransactionApi;
@@ -38,6 +39,7 @@ public record BrokerApi(
         ProducersApi producers,
         MetadataApi metadata,
         AdminApi admin,
+        QueueAdminApi queueAdmin,
         ConfigApi configs,
         ElectionApi elections,
         QuorumApi quorum,

@@ -58,11 +58,11 @@ public final class GroupOptions {
             choice("read_committed", "read_uncommitted"),
             "read_uncommitted",
             "With read_committed, a queue waits for open transactions and skips aborted ones.");
-    public static final OptionDefinition SHARE_MAX_UNFINISHED = new OptionDefinition(
+    public static final OptionDefinition SHARE_MAX_LOCKS = new OptionDefinition(
             "share.partition.max.record.locks",
             ValueType.number(100, 100_000),
             "10000",
-            "Maximum number of unfinished records of a queue in one partition. Finished records between them do not count.");
+            "Maximum number of locked records of a queue in one partition. Finished records between them do not count.");
     public static final OptionDefinition SHARE_LOCK_MS = new OptionDefinition(
             "share.record.lock.duration.ms",
             intAtLeast(100),
@@ -96,7 +96,7 @@ public final class GroupOptions {
             SHARE_DELIVERY_LIMIT,
             SHARE_HEARTBEAT_INTERVAL_MS,
             SHARE_SESSION_TIMEOUT_MS,
-            SHARE_MAX_UNFINISHED,
+            SHARE_MAX_LOCKS,
             SHARE_LOCK_MS,
             SHARE_BACKOFF_MS,
             SHARE_BACKOFF_MAX_MS);
@@ -116,7 +116,7 @@ public final class GroupOptions {
             SHARE_HEARTBEAT_INTERVAL_MS,
             SHARE_SESSION_TIMEOUT_MS,
             SHARE_ISOLATION_LEVEL,
-            SHARE_MAX_UNFINISHED,
+            SHARE_MAX_LOCKS,
             SHARE_LOCK_MS,
             SHARE_RENEW_ENABLE,
             SHARE_ORDER,

@@ -193,7 +193,11 @@ public enum TopicOption {
             "log.local.retention.bytes",
             "Replica size above which brokers delete their copies of uploaded segments; -1 for no limit, -2 for retention.bytes."),
     ERRORS_DEADLETTERQUEUE_GROUP_ENABLE(
-            "errors.deadletterqueue.group.enable", BOOLEAN, "false", "", NO_EFFECT + "Balsa has no share groups.");
+            "errors.deadletterqueue.group.enable",
+            BOOLEAN,
+            "false",
+            "",
+            NO_EFFECT + "WRITE on a topic allows its use for dead letters.");
 
     /** By name. */
     public static final SortedMap<String, OptionDefinition> ALL =

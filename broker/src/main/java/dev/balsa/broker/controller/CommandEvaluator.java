@@ -118,6 +118,8 @@ final class CommandEvaluator {
                                 ? List.of(new MetadataRecord.StoreClaimed(claim))
                                 : List.of(),
                         new CommandResult.ClusterChanged());
+            case ControllerCommand.CreateQueue create -> QueueControl.create(image, create, topicIds);
+            case ControllerCommand.DeleteQueues delete -> QueueControl.delete(image, delete.queueIds());
             case DeleteTopic delete -> deleteTopic(image, delete.name());
             case AllocateProducerIds allocate -> allocateProducerIds(image, allocate.brokerId());
             case ReassignPartition reassign -> reassignments.reassign(image, reassign);
@@ -280,6 +282,8 @@ final class CommandEvaluator {
                             + requested.partitions() + ": the count can only increase; specify a larger total");
         }
         checkPartitionCount(settings, image, requested.partitions(), requested.partitions() - present);
+        QueueControl.checkPartitions(
+                image, (long) image.queues().ofTopic(topic.id()).size() * (requested.partitions() - present));
         List<MetadataRecord> records = placePartitions(image, topic, requested.partitions(), requested.assignments());
         CapacityCheck.require(image, records, live);
         return new CommandDecision(

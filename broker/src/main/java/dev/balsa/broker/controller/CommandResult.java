@@ -25,6 +25,9 @@ public sealed interface CommandResult {
     /** @param partition includes the new target assignment */
     record ReassignmentAccepted(PartitionImage partition) implements CommandResult {}
 
+    /** @param count the number of queues that were created or deleted */
+    record QueuesChanged(int count) implements CommandResult {}
+
     record ReplicasReported() implements CommandResult {}
 
     record ClusterChanged() implements CommandResult {}

@@ -51,6 +51,9 @@ final class ConfigControl {
                 apply(image, scope, request.replaces() ? Map.of() : before, request.changes());
         boolean writes = !request.validateOnly() && !after.equals(before);
         if (topic == null) {
+            if (scope.type() == ConfigScope.Type.GROUP) {
+                QueueControl.checkDeadLetterTopic(image, scope.name(), after);
+            }
             if (before.isEmpty() && !after.isEmpty()) {
                 checkNewScope(image, scope);
             }

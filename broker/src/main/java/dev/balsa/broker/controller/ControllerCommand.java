@@ -80,6 +80,12 @@ public sealed interface ControllerCommand {
 
     record DeleteTopic(String name) implements ControllerCommand {}
 
+    /** Has no effect if the group has a queue on the topic. */
+    record CreateQueue(String group, UUID topicId, List<Long> startOffsets) implements ControllerCommand {}
+
+    /** Skips unknown ids, so that a repeated command never deletes a newer queue. */
+    record DeleteQueues(List<Long> queueIds) implements ControllerCommand {}
+
     /** Has no effect unless the claim is newer than the current one. */
     record ClaimStore(StoreClaim claim) implements ControllerCommand {}
 

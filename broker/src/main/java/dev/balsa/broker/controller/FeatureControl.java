@@ -15,7 +15,7 @@ import java.util.List;
  * Keeps the feature level within the range that every broker supports, and new record kinds out of the log until it is
  * raised.
  */
-final class FeatureControl {
+public final class FeatureControl {
     private FeatureControl() {}
 
     /**
@@ -76,7 +76,7 @@ final class FeatureControl {
         }
     }
 
-    static void checkLevel(String subject, int needed, int current) throws FailureException {
+    public static void checkLevel(String subject, int needed, int current) throws FailureException {
         if (needed > current) {
             throw Failure.of(
                             ErrorReason.UNSUPPORTED_VERSION,

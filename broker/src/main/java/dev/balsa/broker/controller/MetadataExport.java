@@ -6,6 +6,7 @@ import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.MetadataRecordCodec;
+import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
@@ -47,6 +48,9 @@ public final class MetadataExport {
                                 .filter(options -> options.scope().equals(ConfigScope.CLUSTER)
                                         || options.scope().type() == ConfigScope.Type.GROUP))
                 .forEach(record -> backup.addSettings(ByteString.copyFrom(MetadataRecordCodec.encode(record))));
+        for (QueueImage queue : image.queues().all()) {
+            backup.addSettings(ByteString.copyFrom(MetadataRecordCodec.encode(new MetadataRecord.QueueCreated(queue))));
+        }
         return backup.build();
     }
 

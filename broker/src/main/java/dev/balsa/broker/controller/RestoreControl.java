@@ -8,6 +8,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.PartitionImage;
+import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
@@ -157,6 +158,11 @@ record RestoreControl(MetadataImage image, ControllerSettings settings, LiveBrok
                 var placed = new PartitionImage(partition, new RaftGroupId(image.nextGroupId() + added++), replicas);
                 records.add(new MetadataRecord.PartitionCreated(
                         topic.id(), placed.withRestoreSource(topic.sources().get(partition))));
+            }
+            // In the same entry, since a leader drops the restored state of a queue that the metadata lacks.
+            for (QueueImage queue : topic.queues()) {
+                records.add(new MetadataRecord.QueueCreated(new QueueImage(
+                        queue.id(), queue.group(), topic.id(), queue.startOffsets(), queue.isRedrive())));
             }
         }
         CapacityCheck.require(image, records, live);

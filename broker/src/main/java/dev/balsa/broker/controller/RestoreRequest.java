@@ -1,6 +1,7 @@
 package dev.balsa.broker.controller;
 
 import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.RestoreSource;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ public sealed interface RestoreRequest {
      * @param defaults the values of the other options in the original cluster
      * @param overrides the options that the operator changes
      * @param sources by partition number
+     * @param queues with the topic id of the backup
      */
     record Topic(
             String name,
@@ -24,7 +26,8 @@ public sealed interface RestoreRequest {
             Map<String, String> configs,
             Map<String, String> defaults,
             Map<String, String> overrides,
-            List<RestoreSource> sources) {}
+            List<RestoreSource> sources,
+            List<QueueImage> queues) {}
 
     /** Creates the topics that do not exist yet. */
     record CreateTopics(List<Topic> topics, boolean validateOnly) implements RestoreRequest {}

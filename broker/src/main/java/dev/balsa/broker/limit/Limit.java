@@ -21,6 +21,10 @@ public enum Limit {
     USERS(Unit.COUNT, Effect.NOTICE, "delete unused users, or authenticate with certificates or tokens"),
     QUOTAS(Unit.COUNT, Effect.NOTICE, "delete unused quotas, or use the default quota"),
     GROUP_OPTIONS(Unit.COUNT, Effect.NOTICE, "reset the options of unused groups, or set defaults for all brokers"),
+    QUEUES(Unit.COUNT, Effect.REJECTION, "delete unused queues"),
+    QUEUE_PARTITIONS(Unit.COUNT, Effect.REJECTION, "delete unused queues, above all on topics with many partitions"),
+    QUEUE_MEMORY(
+            Unit.BYTES, Effect.NOTICE, "finish or reset the delayed and blocked records of queues, or raise the heap"),
     PRODUCERS(
             Unit.COUNT, Effect.REJECTION, "reuse producers, lower producer.id.expiration.ms, or raise state.max.bytes"),
     TRANSACTIONAL_IDS(

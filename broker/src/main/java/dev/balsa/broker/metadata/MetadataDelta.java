@@ -54,7 +54,7 @@ public record MetadataDelta(
     }
 
     /**
-     * Whether the assignment, leader preference, options or queues of a partition in the previous image may have changed.
+     * Whether the assignment, leader preference or configuration of a partition in the previous image may have changed.
      */
     public boolean affectsPartitionsOf(MetadataImage previous) {
         return brokersChanged
@@ -63,17 +63,8 @@ public record MetadataDelta(
                 || !image.brokers().equals(previous.brokers())
                 || !image.membership().equals(previous.membership())
                 || !brokerConfigs(image).equals(brokerConfigs(previous))
-                || affectsQueuesOf(previous)
                 || !image.fenced().equals(previous.fenced())
                 || !image.topics().entrySet().containsAll(previous.topics().entrySet());
-    }
-
-    private boolean affectsQueuesOf(MetadataImage previous) {
-        return previous.queues().all().stream().anyMatch(queue -> {
-            ConfigScope group = ConfigScope.group(queue.group());
-            return image.queues().get(queue.id()) == null
-                    || !image.configs(group).equals(previous.configs(group));
-        });
     }
 
     private static Map<ConfigScope, MetadataRecord.ConfigsChanged> brokerConfigs(MetadataImage image) {

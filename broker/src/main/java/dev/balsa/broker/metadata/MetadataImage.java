@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.UUID;
@@ -123,6 +124,11 @@ public record MetadataImage(
     public @Nullable TopicImage topic(UUID id) {
         String name = topicNames.get(id);
         return name == null ? null : topics.get(name);
+    }
+
+    /** @param queue one of this image */
+    public TopicImage topicOf(QueueImage queue) {
+        return Objects.requireNonNull(topic(queue.topicId()));
     }
 
     public @Nullable PartitionAssignment partition(String topic, int partition) {

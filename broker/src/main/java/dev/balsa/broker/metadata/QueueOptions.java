@@ -2,8 +2,6 @@ package dev.balsa.broker.metadata;
 
 import dev.balsa.broker.config.GroupOptions;
 import dev.balsa.broker.config.OptionDefinition;
-import java.util.List;
-import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
@@ -11,22 +9,20 @@ import java.util.function.ToIntFunction;
  * The group options that apply to one queue.
  *
  * @param deliveryLimit the number of deliveries after which a record is dead-lettered; {@link Integer#MAX_VALUE} for none
- * @param maxUnfinished the most unfinished records of one partition
+ * @param maxLocks the most locked records of one partition
  * @param backoffMs the delay after a record's first release, which doubles up to {@code maxBackoffMs}
  * @param deadLetterTopic empty if rejected records are dropped; the topic may have been deleted
  */
 public record QueueOptions(
         int lockMs,
         int deliveryLimit,
-        int maxUnfinished,
+        int maxLocks,
         boolean isKeyOrdered,
         boolean readsCommitted,
         boolean allowsRenew,
         int backoffMs,
         int maxBackoffMs,
         String deadLetterTopic) {
-    public static final QueueOptions DEFAULT =
-            of(MetadataImage.EMPTY, new QueueImage(1, "", new UUID(0, 0), List.of(), false));
 
     /** A queue on its group's own dead-letter topic has no delivery limit, key order or dead letters. */
     public static QueueOptions of(MetadataImage image, QueueImage queue) {
@@ -39,7 +35,7 @@ public record QueueOptions(
         return new QueueOptions(
                 number.applyAsInt(GroupOptions.SHARE_LOCK_MS),
                 readsDeadLetters ? Integer.MAX_VALUE : number.applyAsInt(GroupOptions.SHARE_DELIVERY_LIMIT),
-                number.applyAsInt(GroupOptions.SHARE_MAX_UNFINISHED),
+                number.applyAsInt(GroupOptions.SHARE_MAX_LOCKS),
                 !readsDeadLetters && text.apply(GroupOptions.SHARE_ORDER).equals("key"),
                 text.apply(GroupOptions.SHARE_ISOLATION_LEVEL).equals("read_committed"),
                 Boolean.parseBoolean(text.apply(GroupOptions.SHARE_RENEW_ENABLE)),
@@ -48,10 +44,5 @@ public record QueueOptions(
                         ? Math.max(backoffMs, number.applyAsInt(GroupOptions.SHARE_BACKOFF_MAX_MS))
                         : backoffMs,
                 readsDeadLetters ? "" : deadLetterTopic);
-    }
-
-    /** Returns the delay of a record that is released after this many deliveries. */
-    public long backoffMs(int deliveryCount) {
-        return Math.min(maxBackoffMs, (long) backoffMs << Math.clamp(deliveryCount - 1L, 0, 31));
     }
 }

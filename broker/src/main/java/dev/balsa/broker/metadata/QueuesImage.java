@@ -1,5 +1,6 @@
 package dev.balsa.broker.metadata;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -16,12 +17,14 @@ public final class QueuesImage {
 
     private final NavigableMap<Long, QueueImage> byId;
     private final Map<String, Map<UUID, QueueImage>> byGroup = new HashMap<>();
+    private final Map<UUID, List<QueueImage>> byTopic = new HashMap<>();
 
     /** Takes ownership of the map. */
     QueuesImage(NavigableMap<Long, QueueImage> byId) {
         this.byId = Collections.unmodifiableNavigableMap(byId);
         for (QueueImage queue : byId.values()) {
             byGroup.computeIfAbsent(queue.group(), _ -> new TreeMap<>()).put(queue.topicId(), queue);
+            byTopic.computeIfAbsent(queue.topicId(), _ -> new ArrayList<>()).add(queue);
         }
     }
 
@@ -45,6 +48,11 @@ public final class QueuesImage {
     /** Ordered by topic id. */
     public List<QueueImage> ofGroup(String group) {
         return List.copyOf(byGroup.getOrDefault(group, Map.of()).values());
+    }
+
+    /** Ordered by id. */
+    public List<QueueImage> ofTopic(UUID topicId) {
+        return Collections.unmodifiableList(byTopic.getOrDefault(topicId, List.of()));
     }
 
     public boolean hasGroup(String group) {

@@ -2,6 +2,7 @@ package dev.balsa.broker.peer;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.queue.QueueController;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.api.routing.TopicCreator;
 import dev.balsa.broker.error.Failure;
@@ -11,6 +12,8 @@ import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.internal.v1.AddQueueRequest;
+import dev.balsa.proto.internal.v1.AddQueueResponse;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;
 import dev.balsa.proto.internal.v1.BrokerHeartbeatRequest;
@@ -18,6 +21,7 @@ import dev.balsa.proto.internal.v1.ControllerServiceGrpc;
 import dev.balsa.proto.internal.v1.CreateInternalTopicRequest;
 import dev.balsa.proto.internal.v1.ReadMetadataVersionRequest;
 import dev.balsa.proto.internal.v1.RegisterBrokerRequest;
+import dev.balsa.proto.internal.v1.RemoveQueuesRequest;
 import dev.balsa.proto.internal.v1.ReportReplicasRequest;
 import dev.balsa.proto.internal.v1.ReportedReplica;
 import dev.balsa.raft.RaftGroupId;
@@ -26,6 +30,7 @@ import io.grpc.MethodDescriptor;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -34,7 +39,7 @@ import java.util.function.Supplier;
  * Sends requests to the active controller. Each request tries the last known leader and then every other
  * controller once. Requests to this broker bypass the network.
  */
-public final class ControllerClient implements ControllerLink {
+public final class ControllerClient implements ControllerLink, QueueController {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final BrokerIdentity identity;
@@ -159,7 +164,29 @@ public final class ControllerClient implements ControllerLink {
                 .thenApply(response -> null);
     }
 
-    /** Returns a metadata version that includes every change acknowledged before this call. Thread-safe. */
+    @Override
+    public CompletableFuture<Boolean> createQueue(String group, UUID topicId, List<Long> startOffsets) {
+        AddQueueRequest request = AddQueueRequest.newBuilder()
+                .setGroup(group)
+                .setTopicIdHigh(topicId.getMostSignificantBits())
+                .setTopicIdLow(topicId.getLeastSignificantBits())
+                .addAllStartOffsets(startOffsets)
+                .build();
+        return call(() -> local.addQueue(request, TIMEOUT_NANOS), ControllerServiceGrpc.getAddQueueMethod(), request)
+                .thenApply(AddQueueResponse::getCreated);
+    }
+
+    @Override
+    public CompletableFuture<?> deleteQueues(List<Long> queueIds) {
+        RemoveQueuesRequest request =
+                RemoveQueuesRequest.newBuilder().addAllQueueIds(queueIds).build();
+        return call(
+                () -> local.removeQueues(request, TIMEOUT_NANOS),
+                ControllerServiceGrpc.getRemoveQueuesMethod(),
+                request);
+    }
+
+    @Override
     public CompletableFuture<Long> readMetadataVersion() {
         ReadMetadataVersionRequest request = ReadMetadataVersionRequest.newBuilder()
                 .setClusterId(identity.clusterId())

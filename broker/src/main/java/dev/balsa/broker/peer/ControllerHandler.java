@@ -7,6 +7,7 @@ import dev.balsa.broker.controller.BrokerLiveness;
 import dev.balsa.broker.controller.CommandReply;
 import dev.balsa.broker.controller.CommandResult;
 import dev.balsa.broker.controller.Controller;
+import dev.balsa.broker.controller.ControllerCommand;
 import dev.balsa.broker.controller.ControllerCommand.AllocateProducerIds;
 import dev.balsa.broker.controller.ControllerCommand.CreateInternalTopic;
 import dev.balsa.broker.controller.ControllerCommand.CreateTopic;
@@ -23,6 +24,8 @@ import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.security.access.Principal;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.net.Endpoint;
+import dev.balsa.proto.internal.v1.AddQueueRequest;
+import dev.balsa.proto.internal.v1.AddQueueResponse;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsResponse;
 import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;
@@ -35,6 +38,8 @@ import dev.balsa.proto.internal.v1.ReadMetadataVersionRequest;
 import dev.balsa.proto.internal.v1.ReadMetadataVersionResponse;
 import dev.balsa.proto.internal.v1.RegisterBrokerRequest;
 import dev.balsa.proto.internal.v1.RegisterBrokerResponse;
+import dev.balsa.proto.internal.v1.RemoveQueuesRequest;
+import dev.balsa.proto.internal.v1.RemoveQueuesResponse;
 import dev.balsa.proto.internal.v1.ReportReplicasRequest;
 import dev.balsa.proto.internal.v1.ReportReplicasResponse;
 import dev.balsa.raft.RaftGroupId;
@@ -183,6 +188,24 @@ public final class ControllerHandler {
                 .thenApply(image -> ReadMetadataVersionResponse.newBuilder()
                         .setMetadataVersion(image.version())
                         .build());
+    }
+
+    CompletableFuture<AddQueueResponse> addQueue(AddQueueRequest request, long timeoutNanos) {
+        var create = new ControllerCommand.CreateQueue(
+                request.getGroup(),
+                new UUID(request.getTopicIdHigh(), request.getTopicIdLow()),
+                request.getStartOffsetsList());
+        return controller
+                .submit(create, clock.nanos() + timeoutNanos)
+                .thenApply(reply -> AddQueueResponse.newBuilder()
+                        .setCreated(reply.result() instanceof CommandResult.QueuesChanged(int count) && count > 0)
+                        .build());
+    }
+
+    CompletableFuture<RemoveQueuesResponse> removeQueues(RemoveQueuesRequest request, long timeoutNanos) {
+        return controller
+                .submit(new ControllerCommand.DeleteQueues(request.getQueueIdsList()), clock.nanos() + timeoutNanos)
+                .thenApply(_ -> RemoveQueuesResponse.getDefaultInstance());
     }
 
     private static AllocateProducerIdsResponse idBlock(CommandReply reply) {

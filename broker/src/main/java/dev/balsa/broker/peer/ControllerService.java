@@ -1,6 +1,8 @@
 package dev.balsa.broker.peer;
 
 import dev.balsa.broker.peer.protocol.UnaryCalls;
+import dev.balsa.proto.internal.v1.AddQueueRequest;
+import dev.balsa.proto.internal.v1.AddQueueResponse;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsRequest;
 import dev.balsa.proto.internal.v1.AllocateProducerIdsResponse;
 import dev.balsa.proto.internal.v1.AutoCreateTopicRequest;
@@ -14,6 +16,8 @@ import dev.balsa.proto.internal.v1.ReadMetadataVersionRequest;
 import dev.balsa.proto.internal.v1.ReadMetadataVersionResponse;
 import dev.balsa.proto.internal.v1.RegisterBrokerRequest;
 import dev.balsa.proto.internal.v1.RegisterBrokerResponse;
+import dev.balsa.proto.internal.v1.RemoveQueuesRequest;
+import dev.balsa.proto.internal.v1.RemoveQueuesResponse;
 import dev.balsa.proto.internal.v1.ReportReplicasRequest;
 import dev.balsa.proto.internal.v1.ReportReplicasResponse;
 import io.grpc.stub.StreamObserver;
@@ -57,6 +61,16 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
     public void readMetadataVersion(
             ReadMetadataVersionRequest request, StreamObserver<ReadMetadataVersionResponse> observer) {
         UnaryCalls.respond(observer, handler.readMetadataVersion(request, UnaryCalls.timeoutNanos()));
+    }
+
+    @Override
+    public void addQueue(AddQueueRequest request, StreamObserver<AddQueueResponse> observer) {
+        UnaryCalls.respond(observer, handler.addQueue(request, UnaryCalls.timeoutNanos()));
+    }
+
+    @Override
+    public void removeQueues(RemoveQueuesRequest request, StreamObserver<RemoveQueuesResponse> observer) {
+        UnaryCalls.respond(observer, handler.removeQueues(request, UnaryCalls.timeoutNanos()));
     }
 
     @Override

@@ -31,6 +31,10 @@ import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProducerIdBlocks;
 import dev.balsa.broker.api.produce.WriteValidation;
+import dev.balsa.broker.api.queue.QueueAdminApi;
+import dev.balsa.broker.api.queue.QueuePartitions;
+import dev.balsa.broker.api.queue.QueueResolver;
+import dev.balsa.broker.api.queue.StartOffsets;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.api.routing.InternalTopic;
 import dev.balsa.broker.api.routing.KnownLeaders;
@@ -43,6 +47,7 @@ import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TransactionRegistrar;
 import dev.balsa.broker.peer.PeerClient;
+import dev.balsa.broker.peer.QueueAdminClient;
 import dev.balsa.broker.peer.RelayClient;
 import dev.balsa.broker.security.access.AuditLog;
 import dev.balsa.raft.runtime.MonotonicClock;
@@ -55,6 +60,7 @@ record ApplicationLayer(
         PartitionPositions positions,
         GroupTypes groupTypes,
         ActivityHistory activity,
+        QueuePartitions ledQueues,
         TransactionLayer transactions,
         BackupLayer backups,
         RequestObserver observer) {
@@ -119,6 +125,19 @@ record ApplicationLayer(
                 machines.topicDefaults,
                 replication::batchLimit,
                 access);
+        var startOffsets = new StartOffsets(partitions, positions, context.wallClock(), clock);
+        var queueResolver = new QueueResolver(
+                metadata, control.controller, groupTypes, startOffsets, visibility, propagation, threads.control());
+        var ledQueues = new QueuePartitions(metadata, partitions, threads.control(), /* leaders= */ null);
+        var queueAdmin = new QueueAdminApi(
+                metadata,
+                queueResolver,
+                new QueuePartitions(
+                        metadata, partitions, threads.control(), new QueueAdminClient(control.peerChannels)),
+                startOffsets,
+                groupTypes,
+                access,
+                threads.calls());
         var fetch = new FetchApi(
                 partitions, clock, threads.responses(), access, quotas, interception, control.fetchSessions);
         var offsets = new OffsetApi(
@@ -150,6 +169,7 @@ record ApplicationLayer(
                 transactions.producers(),
                 new MetadataApi(metadata, leaders, control.session::isAlive, autoCreation, access, interception),
                 admin,
+                queueAdmin,
                 new ConfigApi(
                         controller, metadata, propagation, machines.topicDefaults, settings.config(), brokerId, access),
                 new ElectionApi(
@@ -197,6 +217,7 @@ record ApplicationLayer(
                 access,
                 new RelayClient(context.identity().clusterId(), control.relayChannels),
                 new MaintenanceApi(controller, control.recovery, leaders, access));
-        return new ApplicationLayer(api, memory, positions, groupTypes, activity, transactions, backups, observer);
+        return new ApplicationLayer(
+                api, memory, positions, groupTypes, activity, ledQueues, transactions, backups, observer);
     }
 }

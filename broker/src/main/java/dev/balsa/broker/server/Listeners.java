@@ -10,6 +10,7 @@ import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
 import dev.balsa.broker.peer.GroupPeerService;
 import dev.balsa.broker.peer.PositionService;
+import dev.balsa.broker.peer.QueueAdminPeerService;
 import dev.balsa.broker.peer.RelayService;
 import dev.balsa.broker.peer.protocol.CallOrigin;
 import dev.balsa.broker.peer.transport.TransportSettings;
@@ -104,6 +105,7 @@ final class Listeners {
                 .addService(ServerInterceptors.intercept(
                         new MaintenanceService(layer.api().maintenance(), null), CallOrigin.forwarded()))
                 .addService(new GroupPeerService(layer.groupTypes()))
+                .addService(new QueueAdminPeerService(layer.ledQueues()))
                 .addService(new RelayService(layer.api(), layer.memory()))
                 .addService(new PositionService(layer.positions()))
                 .addService(layer.transactions().peerService());

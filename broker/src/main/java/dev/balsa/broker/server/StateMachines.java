@@ -28,9 +28,9 @@ import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataPublisher;
-import dev.balsa.broker.metadata.QueueCatalog;
 import dev.balsa.broker.metadata.TopicDefaultsCache;
 import dev.balsa.broker.partition.PartitionDependencies;
+import dev.balsa.broker.partition.QueueNotifier;
 import dev.balsa.broker.partition.Replicas;
 import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.fetch.ReadPools;
@@ -39,9 +39,9 @@ import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.ProducerExpiry;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
+import dev.balsa.broker.partition.queue.MetadataQueuePolicies;
 import dev.balsa.broker.partition.queue.QueueDependencies;
 import dev.balsa.broker.partition.queue.QueueMemory;
-import dev.balsa.broker.partition.queue.QueuePolicies;
 import dev.balsa.broker.partition.tiering.UploadQueue;
 import dev.balsa.broker.replication.ControllerLink;
 import dev.balsa.broker.replication.leadership.Leadership;
@@ -71,7 +71,7 @@ import java.util.concurrent.ScheduledExecutorService;
 final class StateMachines {
     final MetadataBarrier metadataBarrier;
     final TopicDefaultsCache topicDefaults;
-    final QueueCatalog queues;
+
     final StoredProducers producers;
     final Replicas replicas;
     final ProducerExpiry producerExpiry;
@@ -110,7 +110,7 @@ final class StateMachines {
         leaderships = replication.leaderships;
         metadataBarrier = new MetadataBarrier(metadata, context.clock());
         topicDefaults = settings.topicDefaults(context.brokerId());
-        queues = QueueCatalog.of(metadata, metadataBarrier::await);
+
         retention = settings.retention(context.clusterClock(), metadata, topicDefaults, metadataBarrier);
         producers = new StoredProducers(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
@@ -142,6 +142,7 @@ final class StateMachines {
         // The controller starts last, so that no listener misses a metadata change.
         metadata.listen(topics);
         metadata.listen(lifecycle);
+        metadata.listen(new QueueNotifier(replicas, storage.loaded()));
         metadata.listen(replication::onMetadataChange);
         lifecycle.startExisting(storage.loaded());
         controller = startController(replication.host, controllerSettings);
@@ -223,7 +224,7 @@ final class StateMachines {
                 cleaner,
                 uploads,
                 new QueueDependencies(
-                        QueuePolicies.NONE,
+                        new MetadataQueuePolicies(metadata),
                         QueueDependencies.none().deadLetters(),
                         new QueueMemory(context.dependencies().platform().heapBytes())));
     }

@@ -620,7 +620,8 @@ class CommandEvaluatorTest {
                 Map.of("min.insync.replicas", "3"),
                 Map.of(),
                 Map.of(),
-                Collections.nCopies(partitions, new RestoreSource("key", 1, 1)));
+                Collections.nCopies(partitions, new RestoreSource("key", 1, 1)),
+                List.of());
         return new ControllerCommand.Restore(
                 new RestoreRequest.CreateTopics(List.of(topic), /* validateOnly= */ false));
     }

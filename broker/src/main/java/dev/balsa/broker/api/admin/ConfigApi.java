@@ -131,6 +131,16 @@ public final class ConfigApi {
         ConfigScope scope = scope(request.getType(), request.getName());
         for (ConfigChange change : changes) {
             check(scope, change);
+            if (change.name().equals(GroupOptions.DEAD_LETTER_TOPIC.name())
+                    && change.operation() == ConfigChange.Operation.SET
+                    && !change.value().isBlank()) {
+                // Brokers write the dead letters without further checks.
+                accessControl
+                        .of(context)
+                        .require(
+                                AclOperation.WRITE,
+                                Resource.topic(change.value().strip()));
+            }
         }
         var command =
                 new ControllerCommand.AlterConfigs(scope, changes, request.getReplace(), request.getValidateOnly());

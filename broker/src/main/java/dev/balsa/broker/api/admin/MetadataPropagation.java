@@ -40,7 +40,7 @@ public final class MetadataPropagation {
     }
 
     /** Never fails: a broker that does not respond in time applies the change when it catches up. */
-    CompletableFuture<?> await(long timeoutNanos) {
+    public CompletableFuture<?> await(long timeoutNanos) {
         MetadataImage image = metadata.image();
         long deadlineNanos = clock.nanos() + Math.min(timeoutNanos / 2, MAX_WAIT_NANOS);
         List<CompletableFuture<Boolean>> brokers = new ArrayList<>();

@@ -16,6 +16,7 @@ import dev.balsa.broker.metadata.ConfigScope;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.OptionSetting;
 import dev.balsa.broker.metadata.OptionSetting.Source;
+import dev.balsa.broker.metadata.ShareOptions;
 import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.common.config.ConfigKey;
@@ -96,12 +97,16 @@ final class OptionDescriptions {
                 .map(option -> {
                     OptionDefinition byDefault =
                             BrokerOptions.ALL.getOrDefault(GroupOptions.BROKER_PREFIX + option.name(), option);
-                    return entry(
-                                    option,
-                                    Stream.concat(
-                                            OptionSetting.in(image.configs(group), option.name(), Source.GROUP),
-                                            settings(image, brokerId, byDefault)))
-                            .build();
+                    OptionEntry.Builder entry = entry(
+                            option,
+                            Stream.concat(
+                                    OptionSetting.in(image.configs(group), option.name(), Source.GROUP),
+                                    settings(image, brokerId, byDefault)));
+                    if (GroupOptions.SHARE_DEFAULTS.contains(option)) {
+                        // Another broker's file may decide.
+                        entry.setValue(ShareOptions.text(image, group.name(), option));
+                    }
+                    return entry.build();
                 })
                 .toList();
     }

@@ -6,6 +6,7 @@ import dev.balsa.broker.metadata.MetadataFormatException;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.MetadataRecordCodec;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.RestoreSource;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.broker.objectstore.StoredObjects;
@@ -66,13 +67,24 @@ record RestorePlan(
         List<RestoreRequest.Topic> topics = new ArrayList<>();
         List<Partition> partitions = new ArrayList<>();
         Map<String, UUID> topicIds = new HashMap<>();
+        List<MetadataRecord> settings = new ArrayList<>();
+        Map<String, List<QueueImage>> queues = new HashMap<>();
+        for (MetadataRecord setting : isWhole ? settings(contents, metadata) : List.<MetadataRecord>of()) {
+            if (setting instanceof MetadataRecord.QueueCreated(QueueImage queue)) {
+                queues.computeIfAbsent(queue.topicId().toString(), _ -> new ArrayList<>())
+                        .add(queue);
+            } else {
+                settings.add(setting);
+            }
+        }
         for (TopicBackup stored : contents.getTopicsList()) {
             if (isWhole || stored.getName().equals(request.getTopic())) {
                 TopicDefinition definition = definitions.get(stored.getName());
                 if (definition == null) {
                     throw unreadable(contents, "it lacks topic " + TopicName.quoted(stored.getName()));
                 }
-                RestoreRequest.Topic topic = topic(job, stored, definition, defaults);
+                RestoreRequest.Topic topic =
+                        topic(job, stored, definition, defaults, queues.getOrDefault(stored.getTopicId(), List.of()));
                 topics.add(topic);
                 topicIds.put(stored.getTopicId(), topic.id());
                 for (int number = 0; number < stored.getPartitionsCount(); number++) {
@@ -85,7 +97,7 @@ record RestorePlan(
                 topics,
                 partitions,
                 topicIds,
-                isWhole ? settings(contents, metadata) : List.of(),
+                settings,
                 isWhole ? contents.getGroupsList() : List.of(),
                 isWhole ? contents.getTransactionsList() : List.of(),
                 metadata.getNextProducerId());
@@ -99,7 +111,11 @@ record RestorePlan(
 
     /** A topic id is never used twice, because the objects of a deleted topic are deleted without further checks. */
     private static RestoreRequest.Topic topic(
-            StoredBackupJob job, TopicBackup stored, TopicDefinition definition, Map<String, String> defaults) {
+            StoredBackupJob job,
+            TopicBackup stored,
+            TopicDefinition definition,
+            Map<String, String> defaults,
+            List<QueueImage> queues) {
         RestoreBackupRequest request = job.getRestore();
         Map<String, String> configs = options(definition.getConfigsList());
 
@@ -115,7 +131,8 @@ record RestorePlan(
                 stored.getPartitionsList().stream()
                         .map(PartitionBackupSummary::getDescription)
                         .map(object -> new RestoreSource(object.getKey(), object.getSizeBytes(), object.getChecksum()))
-                        .toList());
+                        .toList(),
+                queues);
     }
 
     private static Map<String, String> options(List<TopicConfig> messages) {

@@ -158,7 +158,10 @@ final class RestoreRunner implements JobRunner {
         job.progress(
                 "creating topics", 0, plan.sizeBytes(), 0, plan.partitions().size());
         return tasks.forEach(
-                RestoreTasks.batches(plan.topics(), topic -> 1 + topic.sources().size(), RECORDS_PER_ENTRY),
+                RestoreTasks.batches(
+                        plan.topics(),
+                        topic -> 1 + topic.sources().size() + topic.queues().size(),
+                        RECORDS_PER_ENTRY),
                 1,
                 batch -> submit(new RestoreRequest.CreateTopics(batch, /* validateOnly= */ false)));
     }

@@ -1,0 +1,118 @@
+package dev.balsa.broker.controller;
+
+import dev.balsa.broker.config.GroupOptions;
+import dev.balsa.broker.config.OptionDefinition;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.limit.Rejections;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataRecord;
+import dev.balsa.broker.metadata.QueueImage;
+import dev.balsa.broker.metadata.ShareOptions;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.common.error.ErrorReason;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/** Creates and deletes queues, and validates their dead-letter topics. */
+final class QueueControl {
+    /** Every node holds them in its heap. */
+    static final int MAX_QUEUES = 5_000;
+
+    /** Bounds the start offsets in the metadata, and the states in the replicas. */
+    static final int MAX_PARTITIONS = 100_000;
+
+    private QueueControl() {}
+
+    static CommandDecision create(MetadataImage image, ControllerCommand.CreateQueue request, Supplier<UUID> ids)
+            throws FailureException {
+        if (image.queues().get(request.group(), request.topicId()) != null) {
+            return new CommandDecision(List.of(), new CommandResult.QueuesChanged(0));
+        }
+        TopicImage topic = image.topic(request.topicId());
+        if (topic == null) {
+            throw Failure.of(ErrorReason.UNKNOWN_TOPIC, "the queue's topic has been deleted; see `balsa topic list`")
+                    .toException();
+        }
+        TopicName.checkForUsers(topic.name());
+        Failure restoring = image.backups().restoreInProgress(topic.name());
+        if (restoring != null) {
+            throw restoring.toException();
+        }
+        if (image.queues().all().size() >= MAX_QUEUES) {
+            throw Limit.QUEUES
+                    .failure(ErrorReason.INVALID_REQUEST, "the cluster has " + MAX_QUEUES + " queues already")
+                    .toException();
+        }
+        checkPartitions(image, topic.partitions().size());
+        boolean isRedrive = ShareOptions.text(image, request.group(), GroupOptions.DEAD_LETTER_TOPIC)
+                .equals(topic.name());
+        var queue = new QueueImage(newId(image, ids), request.group(), topic.id(), request.startOffsets(), isRedrive);
+        return new CommandDecision(List.of(new MetadataRecord.QueueCreated(queue)), new CommandResult.QueuesChanged(1));
+    }
+
+    private static long newId(MetadataImage image, Supplier<UUID> ids) {
+        long id;
+        do {
+            UUID random = ids.get();
+            id = (random.getMostSignificantBits() ^ random.getLeastSignificantBits()) & Long.MAX_VALUE;
+        } while (id == 0 || image.queues().get(id) != null);
+        return id;
+    }
+
+    static CommandDecision delete(MetadataImage image, List<Long> queueIds) {
+        List<MetadataRecord> records = queueIds.stream()
+                .filter(id -> image.queues().get(id) != null)
+                .<MetadataRecord>map(MetadataRecord.QueueDeleted::new)
+                .toList();
+        return new CommandDecision(records, new CommandResult.QueuesChanged(records.size()));
+    }
+
+    /** @param added the number of new pairs of a queue and a partition */
+    static void checkPartitions(MetadataImage image, long added) throws FailureException {
+        if (partitions(image) + added > MAX_PARTITIONS) {
+            throw Limit.QUEUE_PARTITIONS
+                    .failure(
+                            ErrorReason.INVALID_REQUEST,
+                            "all queues together may have " + MAX_PARTITIONS + " partitions")
+                    .toException();
+        }
+    }
+
+    /** Checks only a new value, so that a deleted topic does not prevent changes of other options. */
+    static void checkDeadLetterTopic(MetadataImage image, String group, Map<String, String> options)
+            throws FailureException {
+        OptionDefinition option = GroupOptions.DEAD_LETTER_TOPIC;
+        String name = options.getOrDefault(option.name(), "");
+        if (name.isEmpty() || name.equals(ShareOptions.text(image, group, option))) {
+            return;
+        }
+        TopicImage topic = image.topic(name);
+        if (topic == null || TopicName.isInternal(name)) {
+            throw ConfigControl.invalid(
+                    option.name() + ": there is no topic " + TopicName.quoted(name) + "; create it first");
+        }
+        QueueImage queue = image.queues().get(group, topic.id());
+        if (queue != null && !queue.isRedrive()) {
+            throw ConfigControl.invalid(option.name() + ": the group consumes topic " + TopicName.quoted(name)
+                    + "; choose another topic, or delete that queue");
+        }
+    }
+
+    static List<LimitUsage> limits(MetadataImage image, Rejections rejections) {
+        return List.of(
+                rejections.usage(Limit.QUEUES, image.queues().all().size(), MAX_QUEUES),
+                rejections.usage(Limit.QUEUE_PARTITIONS, partitions(image), MAX_PARTITIONS));
+    }
+
+    private static long partitions(MetadataImage image) {
+        return image.queues().all().stream()
+                .mapToLong(queue -> image.topicOf(queue).partitions().size())
+                .sum();
+    }
+}
