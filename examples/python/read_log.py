@@ -164,12 +164,13 @@ def read_segment_header(data, path, group):
     return length, base_index, base_offset
 
 
-def read_segment(path, group, end):
+def read_segment(path, group, end, previous):
     """Entries, records, last index and next offset of a segment up to a position, every byte verified."""
     with open(path, "rb") as file:
         data = file.read(end)
     require(len(data) == end, f"{path}: ends at byte {len(data)}, not {end}")
     at, index, offset = read_segment_header(data, path, group)
+    require(previous in ((None, None), (index - 1, offset)), f"{path}: a segment before it is missing")
     entries = records = 0
     while at < end:
         where = f"{path} at byte {at}"
@@ -194,13 +195,12 @@ def read_partition(directory, group, checkpoint):
     entries = records = 0
     end_index = end_offset = None
     for name in sorted(os.listdir(directory)):
-        base = int(name[:20]) if name.endswith(".log") else None
-        if base is None or base > active:
+        number = int(name[:20]) if name.endswith(".log") else None
+        if number is None or number > active:
             continue
         path = os.path.join(directory, name)
-        require(end_offset in (None, base), f"{path}: a segment before it is missing")
-        end = position if base == active else os.path.getsize(path)
-        more, more_records, end_index, end_offset = read_segment(path, group, end)
+        end = position if number == active else os.path.getsize(path)
+        more, more_records, end_index, end_offset = read_segment(path, group, end, (end_index, end_offset))
         entries, records = entries + more, records + more_records
     require((end_index, end_offset) == (last_index, next_offset), f"{directory}: does not end at the checkpoint")
     return entries, records

@@ -12,11 +12,15 @@ import java.nio.ByteBuffer;
  */
 public record RemoteSegment(
         SegmentExtent extent, int logChecksum, int indexBytes, int indexChecksum, long maxTimestampMs) {
-    public static final int ENCODED_BYTES = 60;
+    private static final int FIXED_BYTES = 60;
 
-    /** Encodes the components in their order, big-endian. */
+    public static boolean isEncodedSize(int sizeBytes) {
+        return sizeBytes == FIXED_BYTES || sizeBytes == FIXED_BYTES + Long.BYTES;
+    }
+
+    /** Encodes the components in their order, big-endian. The size of the SHARE entries comes last, unless it is 0. */
     public byte[] encode() {
-        return ByteBuffer.allocate(ENCODED_BYTES)
+        ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + (extent.shareBytes() > 0 ? Long.BYTES : 0))
                 .putLong(extent.baseOffset())
                 .putLong(extent.nextOffset())
                 .putLong(extent.sizeBytes())
@@ -25,18 +29,19 @@ public record RemoteSegment(
                 .putInt(logChecksum)
                 .putInt(indexBytes)
                 .putInt(indexChecksum)
-                .putLong(maxTimestampMs)
-                .array();
+                .putLong(maxTimestampMs);
+        return (out.hasRemaining() ? out.putLong(extent.shareBytes()) : out).array();
     }
 
     /** @throws IllegalArgumentException if the length is wrong */
     public static RemoteSegment decode(byte[] bytes) {
-        if (bytes.length != ENCODED_BYTES) {
+        if (!isEncodedSize(bytes.length)) {
             throw new IllegalArgumentException("a remote segment cannot have " + bytes.length + " bytes");
         }
         ByteBuffer in = ByteBuffer.wrap(bytes);
+        long shareBytes = bytes.length > FIXED_BYTES ? in.getLong(FIXED_BYTES) : 0;
         return new RemoteSegment(
-                new SegmentExtent(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong()),
+                new SegmentExtent(in.getLong(), in.getLong(), in.getLong(), in.getLong(), in.getLong(), shareBytes),
                 in.getInt(),
                 in.getInt(),
                 in.getInt(),

@@ -10,9 +10,26 @@ import java.util.List;
  * @param sizeBytes file size
  * @param firstAppendTimeMs append time of its first entry, 0 if it has none
  * @param lastAppendTimeMs the latest append time of its entries, 0 if it has none
+ * @param shareBytes the part of the size that SHARE entries take
  */
 public record SegmentExtent(
-        long baseOffset, long nextOffset, long sizeBytes, long firstAppendTimeMs, long lastAppendTimeMs) {
+        long baseOffset,
+        long nextOffset,
+        long sizeBytes,
+        long firstAppendTimeMs,
+        long lastAppendTimeMs,
+        long shareBytes) {
+    /** A segment without SHARE entries. */
+    public SegmentExtent(
+            long baseOffset, long nextOffset, long sizeBytes, long firstAppendTimeMs, long lastAppendTimeMs) {
+        this(baseOffset, nextOffset, sizeBytes, firstAppendTimeMs, lastAppendTimeMs, 0);
+    }
+
+    /** The size that counts toward {@code retention.bytes}: consuming a queue must not delete its backlog. */
+    public long retainedBytes() {
+        return sizeBytes - shareBytes;
+    }
+
     public boolean holdsRecord() {
         return nextOffset > baseOffset;
     }
@@ -38,7 +55,8 @@ public record SegmentExtent(
                                 extent.nextOffset,
                                 extent.sizeBytes,
                                 Math.min(extent.firstAppendTimeMs, laterMs),
-                                laterMs));
+                                laterMs,
+                                extent.shareBytes));
             }
         }
         return corrected;

@@ -23,6 +23,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests segment deletion and rolling driven by committed LOG_START and ROLL entries. */
 class LogStartTest {
@@ -62,6 +64,60 @@ class LogStartTest {
             fixture.step();
         }
         fixture.runUntilIdle();
+    }
+
+    private void shares(int count) {
+        for (int i = 0; i < count; i++) {
+            control(EntryKind.SHARE, new byte[1_000 - EntryFrame.HEADER_BYTES]);
+            fixture.step();
+        }
+        fixture.runUntilIdle();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"nothing", "manifest", "manifest|.*idx"})
+    void shareEntriesFillSegmentsOfTheirOwn(String lostFiles) throws IOException {
+        records(2, 3_000);
+        shares(100);
+        records(6, 3_000);
+        shares(200);
+        List<SegmentExtent> extents = log.segmentExtents();
+        extents.forEach(extent -> assertTrue(extent.sizeBytes() <= log.segmentBytes(), extent::toString));
+        assertEquals(
+                300_000, extents.stream().mapToLong(SegmentExtent::shareBytes).sum());
+
+        for (String name : fixture.disk.list(StoreFixture.topic(1))) {
+            if (name.matches(lostFiles)) {
+                fixture.disk.delete(StoreFixture.topic(1).resolve(name));
+            }
+        }
+        fixture.kill();
+        log = fixture.log(1);
+        assertEquals(lastIndex, log.recovered().lastIndex());
+        log.onCommitted(lastIndex);
+        fixture.runUntilIdle();
+        assertEquals(List.of(), log.corruption());
+        assertEquals(extents, log.segmentExtents());
+        assertEquals(
+                103, TestEntries.copies(log.readFromOffset(2, 1)).getFirst().index());
+        assertEquals(50, log.read(50, 1).getFirst().index());
+
+        // As after compaction or tiering: no further entry is needed to delete them.
+        log.releaseBefore(nextOffset);
+        shares(100);
+        assertEquals(1, logs().size());
+    }
+
+    @Test
+    void aReadOfRecordsEndsInARunOfShareEntries() throws IOException {
+        control(EntryKind.ROLL, ControlPayload.roll(1 << 20));
+        records(1, 100);
+        shares(200);
+        records(1, 100);
+
+        assertEquals(17, TestEntries.copies(log.readFromOffset(0, 1 << 20)).size());
+        assertEquals(1, TestEntries.copies(log.readFromOffset(1, 1 << 20)).size());
+        assertEquals(lastIndex, log.read(1, 1 << 20).size());
     }
 
     @Test

@@ -251,6 +251,10 @@ final class ModelGroup {
     }
 
     private Entry randomEntry(long index, int term, long nextOffset) {
+        if (index % 40 >= 30) {
+            // A drained queue, which fills segments without records.
+            return EntryFrame.control(EntryKind.SHARE, index, term, nextOffset, 1000, new byte[random.nextInt(8_000)]);
+        }
         return switch (random.nextInt(16)) {
             case 0, 1 -> TestEntries.configuration(index, term, nextOffset, TestEntries.randomConfiguration(random));
             case 2 ->

@@ -36,7 +36,7 @@ final class JournalRecordFormat {
     private static String range(EntryRefs locations) {
         return locations.firstIndex() + " to " + locations.lastIndex() + ", " + locations.sizeBytes()
                 + " bytes at position " + locations.position() + " of the segment from offset "
-                + locations.segmentBaseOffset();
+                + locations.segmentNumber();
     }
 
     private static String range(List<Entry> entries) {

@@ -102,6 +102,11 @@ public final class SpaceReserve {
                 >= reserveBytes * 3 / 4 - (isAllocated ? reserveBytes : 0);
     }
 
+    /** Whether queues may drain. They stop well before priority writes do, and never release the file. Thread-safe. */
+    public boolean hasSpaceForShareEntries(long queuedBytes) {
+        return isAllocated && usableBytes - queuedBytes - pendingBytes.getAsLong() >= reserveBytes * 3 / 4;
+    }
+
     /** Keeps headroom for entries of this size for a while, and enters read-only mode without it. Thread-safe. */
     public synchronized void expectLargeEntry(int sizeBytes, long nowNanos) {
         largeEntryBytes = Math.max(largeEntryBytes, sizeBytes);

@@ -17,14 +17,14 @@ public sealed interface TieredPayload {
      */
     record Uploaded(long logStartOffset, RemoteSegment segment) implements TieredPayload {
         private static final byte TYPE = 1;
-        private static final int BYTES = Long.BYTES + RemoteSegment.ENCODED_BYTES;
 
         @Override
         public byte[] encode() {
-            return ByteBuffer.allocate(1 + BYTES)
+            byte[] encoded = segment.encode();
+            return ByteBuffer.allocate(1 + Long.BYTES + encoded.length)
                     .put(TYPE)
                     .putLong(logStartOffset)
-                    .put(segment.encode())
+                    .put(encoded)
                     .array();
         }
     }
@@ -56,7 +56,7 @@ public sealed interface TieredPayload {
     static @Nullable TieredPayload decode(Entry entry) {
         ByteBuffer in = EntryFrame.payload(entry);
         byte type = entry.kind() == EntryKind.TIERED && in.hasRemaining() ? in.get() : 0;
-        if (type == Uploaded.TYPE && in.remaining() == Uploaded.BYTES) {
+        if (type == Uploaded.TYPE && RemoteSegment.isEncodedSize(in.remaining() - Long.BYTES)) {
             long logStartOffset = in.getLong();
             byte[] segment = new byte[in.remaining()];
             in.get(segment);

@@ -48,7 +48,7 @@ final class RecordCodec {
     /** No body. */
     static final int GROUP_DROPPED = 7;
     /**
-     * sinceLsn u64, commitHint u64, segmentBaseOffset i64, filePosition u64, lastKind u8, three reserved bytes, the log
+     * sinceLsn u64, commitHint u64, segmentNumber i64, filePosition u64, lastKind u8, three reserved bytes, the log
      * prefix at that position as in {@link #LOG_RESET}, hard state, descriptor.
      */
     static final int GROUP_STATE = 8;
@@ -57,7 +57,7 @@ final class RecordCodec {
     /** Length u32 and {@link LogPrefix#encode}, hard state, descriptor. */
     static final int LOG_RESET = 10;
     /**
-     * segmentBaseOffset u64, position u64, count u32, reserved u32, then the entry headers in {@link EntryFrame}
+     * segmentNumber u64, position u64, count u32, reserved u32, then the entry headers in {@link EntryFrame}
      * format.
      */
     static final int DIRECT_ENTRIES = 11;
@@ -181,7 +181,7 @@ final class RecordCodec {
     }
 
     private static void putRefs(ByteBuffer out, EntryRefs refs) {
-        out.putLong(refs.segmentBaseOffset()).putLong(refs.position());
+        out.putLong(refs.segmentNumber()).putLong(refs.position());
         out.putInt(refs.headers().size()).putInt(0);
         for (EntryHeader header : refs.headers()) {
             out.put(header.encode());
@@ -189,7 +189,7 @@ final class RecordCodec {
     }
 
     private static EntryRefs readRefs(ByteBuffer in) throws CorruptEntryException {
-        long segmentBaseOffset = in.getLong();
+        long segmentNumber = in.getLong();
         long position = in.getLong();
         int count = in.getInt();
         in.getInt();
@@ -198,13 +198,13 @@ final class RecordCodec {
             headers.add(EntryHeader.read(in.slice(in.position(), EntryFrame.HEADER_BYTES), 0));
             in.position(in.position() + EntryFrame.HEADER_BYTES);
         }
-        return new EntryRefs(segmentBaseOffset, position, headers);
+        return new EntryRefs(segmentNumber, position, headers);
     }
 
     private static void putState(ByteBuffer out, GroupState state) {
         SegmentPosition position = state.position();
         out.putLong(state.sinceLsn()).putLong(state.commitHint());
-        out.putLong(position.segmentBaseOffset()).putLong(position.filePosition());
+        out.putLong(position.segmentNumber()).putLong(position.filePosition());
         out.putInt(position.lastKind() << 24);
         putPrefix(out, position.prefix());
         DescriptorCodec.putHardState(out, state.hardState());
@@ -325,10 +325,10 @@ final class RecordCodec {
     private static GroupState readState(RaftGroupId group, ByteBuffer in) {
         long sinceLsn = in.getLong();
         long commitHint = in.getLong();
-        long segmentBaseOffset = in.getLong();
+        long segmentNumber = in.getLong();
         long filePosition = in.getLong();
         int lastKind = in.getInt() >>> 24;
-        SegmentPosition position = new SegmentPosition(readPrefix(in), lastKind, segmentBaseOffset, filePosition);
+        SegmentPosition position = new SegmentPosition(readPrefix(in), lastKind, segmentNumber, filePosition);
         HardState hardState = DescriptorCodec.readHardState(in);
         return new GroupState(DescriptorCodec.readDescriptor(group, in), hardState, position, sinceLsn, commitHint);
     }

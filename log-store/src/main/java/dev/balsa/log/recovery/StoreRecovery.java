@@ -269,7 +269,7 @@ final class StoreRecovery {
     private GroupReplay open(JournalRecord.GroupState state) throws IOException {
         GroupDescriptor descriptor = state.descriptor();
         Path directory = layout.group(descriptor);
-        boolean empty = state.position().segmentBaseOffset() < 0;
+        boolean empty = state.position().segmentNumber() < 0;
         boolean exists = io.exists(directory);
         if (!exists && !empty) {
             throw new IOException(directory + " is missing, but the journal says that " + descriptor.group()

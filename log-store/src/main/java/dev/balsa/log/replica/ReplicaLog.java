@@ -306,14 +306,15 @@ public final class ReplicaLog implements PartitionLog {
     @Override
     public DiskState diskState() {
         DiskState shared = host.disk(spacePriority);
-        DiskState disk =
-                yieldsLeadership ? new DiskState(shared.capacity(), shared.isCorrupt(), /* isSlow= */ true) : shared;
+        DiskState disk = yieldsLeadership
+                ? new DiskState(shared.capacity(), shared.isCorrupt(), /* isSlow= */ true, shared.hasShareReserve())
+                : shared;
         return segments.corruption().isEmpty()
                         && !corruptionSuspected
                         && !compacted.isCorrupt()
                         && missingCompactedOffset() == 0
                 ? disk
-                : new DiskState(disk.capacity(), true, disk.isSlow());
+                : new DiskState(disk.capacity(), true, disk.isSlow(), disk.hasShareReserve());
     }
 
     @Override

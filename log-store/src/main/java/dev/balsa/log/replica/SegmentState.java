@@ -26,7 +26,7 @@ public final class SegmentState {
     SegmentState(ReplicaLog log, RecoveredLog recovered) {
         this.log = log;
         // A checkpoint names a segment only after its directory is durable.
-        this.directoryDurable = log.checkpointed.baseOffset() >= 0;
+        this.directoryDurable = log.checkpointed.segmentNumber() >= 0;
         this.reportedIndex = recovered.storedIndex();
         this.reportedStartIndex = recovered.baseId().index();
     }
@@ -107,7 +107,7 @@ public final class SegmentState {
         }
         CheckpointedLog bounds = log.checkpointed;
         long startOffset = Math.max(bounds.logStartOffset(), log.obsoleteOffset());
-        return log.segments.retire(unpinned(startOffset), log.retainedFromIndex, bounds.baseOffset());
+        return log.segments.retire(unpinned(startOffset), log.retainedFromIndex, bounds.segmentNumber());
     }
 
     /** Whether a newer checkpoint of this group would allow segments to be deleted. */

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class ActiveSegment {
     private final SegmentDirectory directory;
     private final Path path;
+    private final long number;
     private final SegmentStats stats;
 
     /** Held while there are unsynced bytes, so that an fsync error reaches the descriptor that wrote them. */
@@ -34,13 +35,14 @@ final class ActiveSegment {
     private ActiveSegment(SegmentDirectory directory, Path path, SegmentStats stats) {
         this.directory = directory;
         this.path = path;
+        this.number = SegmentNames.number(path);
         this.stats = stats;
         directory.activePath = path;
     }
 
     /** Creates the file of a new segment and writes its header. */
-    static ActiveSegment create(SegmentDirectory directory, SegmentHeader header) throws IOException {
-        Path path = directory.log(header.baseOffset());
+    static ActiveSegment create(SegmentDirectory directory, long number, SegmentHeader header) throws IOException {
+        Path path = directory.log(number);
         ActiveSegment segment =
                 new ActiveSegment(directory, path, new SegmentStats(header, directory.settings.indexIntervalBytes()));
         boolean exists = segment.claimLeftovers();
@@ -195,8 +197,7 @@ final class ActiveSegment {
 
     /** Replaces the index file by one that covers everything so far, which must have been forced. */
     void writeIndex(SegmentSummary summary, SmallFile.Syncer syncer) throws IOException {
-        new IndexFile(summary, stats.index())
-                .write(directory.io, directory.index(stats.header().baseOffset()), syncer);
+        new IndexFile(summary, stats.index()).write(directory.io, directory.index(number), syncer);
         indexedPosition = stats.position();
     }
 
@@ -207,7 +208,7 @@ final class ActiveSegment {
     }
 
     SegmentPosition end() {
-        return stats.end();
+        return stats.end(number);
     }
 
     ActiveView view() {
@@ -217,6 +218,7 @@ final class ActiveSegment {
                 stats.lastIndex(),
                 stats.nextOffset(),
                 stats.position(),
+                stats.shareBytes(),
                 stats.maxTimestampMs(),
                 stats.index(),
                 stats.index().count(),

@@ -15,6 +15,7 @@ record ActiveView(
         long lastIndex,
         long nextOffset,
         long endPosition,
+        long shareBytes,
         long maxTimestampMs,
         SparseIndex index,
         int rowCount,

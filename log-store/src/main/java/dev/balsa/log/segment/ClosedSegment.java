@@ -26,6 +26,11 @@ record ClosedSegment(
     }
 
     @Override
+    public long shareBytes() {
+        return summary.shareBytes();
+    }
+
+    @Override
     public long endPosition() {
         return summary.logBytes();
     }

@@ -17,7 +17,7 @@ final class DirectEntryReader {
 
     static List<Entry> read(SegmentDirectory directory, EntryRefs refs, long fromIndex) throws IOException {
         List<Entry> entries = new ArrayList<>();
-        try (OpenFiles.Lease file = directory.lease(directory.log(refs.segmentBaseOffset()))) {
+        try (OpenFiles.Lease file = directory.lease(directory.log(refs.segmentNumber()))) {
             long at = refs.position();
             for (EntryHeader header : refs.headers()) {
                 if (header.index() >= fromIndex) {

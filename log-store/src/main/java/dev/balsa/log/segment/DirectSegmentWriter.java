@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DirectSegmentWriter implements AutoCloseable {
     private final SegmentDirectory directory;
-    private final SegmentHeader header;
+    private final long segmentNumber;
     private final OpenFiles.Lease file;
     private RollPolicy policy;
     private long nextIndex;
@@ -21,12 +21,12 @@ public final class DirectSegmentWriter implements AutoCloseable {
     private DirectSegmentWriter(SegmentDirectory directory, ActiveView segment, SegmentPosition end)
             throws IOException {
         this.directory = directory;
-        this.header = segment.header();
+        this.segmentNumber = end.segmentNumber();
         this.file = directory.lease(segment.path());
         this.policy = new RollPolicy(
                 end.filePosition(),
                 end.lastKind(),
-                end.nextOffset() > header.baseOffset(),
+                end.nextOffset() > segment.header().baseOffset(),
                 segment.control().segmentBytes());
         this.nextIndex = end.lastIndex() + 1;
     }
@@ -37,9 +37,8 @@ public final class DirectSegmentWriter implements AutoCloseable {
         return segment == null ? null : new DirectSegmentWriter(directory, segment, log.end());
     }
 
-    /** The segment's base offset. */
-    public long baseOffset() {
-        return header.baseOffset();
+    public long segmentNumber() {
+        return segmentNumber;
     }
 
     /** Index of the entry expected at the current position. */
@@ -76,7 +75,7 @@ public final class DirectSegmentWriter implements AutoCloseable {
         }
         EntryWriter.write(entries, position, directory.pool.writeBuffers, file.handle()::write);
         return new EntryRefs(
-                header.baseOffset(),
+                segmentNumber,
                 position,
                 entries.stream().map(EntryFrame::header).toList());
     }

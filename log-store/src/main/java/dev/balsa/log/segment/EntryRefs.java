@@ -7,11 +7,11 @@ import java.util.List;
 /**
  * References to contiguous entries in a segment file, committed or not.
  *
- * @param segmentBaseOffset identifies the file
+ * @param segmentNumber identifies the file
  * @param position byte position of the first entry
  * @param headers at least one
  */
-public record EntryRefs(long segmentBaseOffset, long position, List<EntryHeader> headers) {
+public record EntryRefs(long segmentNumber, long position, List<EntryHeader> headers) {
     public EntryRefs {
         headers = List.copyOf(headers);
         if (headers.isEmpty()) {
@@ -32,7 +32,7 @@ public record EntryRefs(long segmentBaseOffset, long position, List<EntryHeader>
         List<EntryRefs> refs = new ArrayList<>();
         long at = position;
         for (EntryHeader header : headers) {
-            refs.add(new EntryRefs(segmentBaseOffset, at, List.of(header)));
+            refs.add(new EntryRefs(segmentNumber, at, List.of(header)));
             at += header.lengthBytes();
         }
         return refs;

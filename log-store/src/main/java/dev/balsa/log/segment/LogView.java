@@ -28,6 +28,11 @@ record LogView(List<ClosedSegment> closed, @Nullable ActiveView active, SegmentP
         return first == null ? LogPrefix.EMPTY : first.header().prefix();
     }
 
+    /** The number of the oldest segment, or 0. */
+    long startNumber() {
+        return size() == 0 ? 0 : segment(0).number();
+    }
+
     ControlState control() {
         return active == null ? ControlState.NONE : active.control();
     }
@@ -134,7 +139,8 @@ record LogView(List<ClosedSegment> closed, @Nullable ActiveView active, SegmentP
                     segment.nextOffset(),
                     segment.endPosition(),
                     segment.firstAppendTimeMs(),
-                    segment.lastAppendTimeMs()));
+                    segment.lastAppendTimeMs(),
+                    segment.shareBytes()));
         }
         return extents;
     }

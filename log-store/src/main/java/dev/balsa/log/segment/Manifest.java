@@ -8,27 +8,38 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lists a group's closed segments, so that recovery reads a single file and segments can be verified. A
- * {@link ChecksumEnvelope} with magic {@code BALSAMAN} and this body: group u64, startBaseOffset u64, count u32, and
- * one {@link SegmentSummary} per closed segment, oldest first.
+ * {@link ChecksumEnvelope} with magic {@code BALSAMAN} and this body: group u64, startNumber u64, count u32, and
+ * one {@link SegmentSummary} per closed segment, oldest first. If any segment has a number other than its base offset,
+ * one number u64 per closed segment follows.
  *
- * @param startBaseOffset base offset of the oldest segment, possibly the active one; older files are pending deletion
+ * @param startNumber number of the oldest segment, possibly the active one; older files are pending deletion
+ * @param closed by segment number
  */
-record Manifest(RaftGroupId group, long startBaseOffset, List<SegmentSummary> closed) {
+record Manifest(RaftGroupId group, long startNumber, NavigableMap<Long, SegmentSummary> closed) {
     private static final long MAGIC = ChecksumEnvelope.magic("BALSAMAN");
     private static final int VERSION = 2;
     private static final int MAX_BYTES = 256 << 20;
     private static final int FIXED_BODY_BYTES = 20;
 
     void write(FileIo io, Path path, SmallFile.Syncer syncer) throws IOException {
-        List<byte[]> encoded = closed.stream().map(SegmentSummary::encode).toList();
+        List<byte[]> encoded =
+                closed.values().stream().map(SegmentSummary::encode).toList();
         int size = encoded.stream().mapToInt(bytes -> bytes.length).sum();
-        ByteBuffer out = ChecksumEnvelope.allocate(FIXED_BODY_BYTES + size);
-        out.putLong(group.value()).putLong(startBaseOffset).putInt(closed.size());
+        boolean hasNumbers = closed.entrySet().stream()
+                .anyMatch(one -> one.getKey() != one.getValue().header().baseOffset());
+        ByteBuffer out =
+                ChecksumEnvelope.allocate(FIXED_BODY_BYTES + size + (hasNumbers ? Long.BYTES * closed.size() : 0));
+        out.putLong(group.value()).putLong(startNumber).putInt(closed.size());
         encoded.forEach(out::put);
+        if (hasNumbers) {
+            closed.keySet().forEach(out::putLong);
+        }
         SmallFile.replace(io, path, ChecksumEnvelope.seal(out, MAGIC, VERSION), syncer);
     }
 
@@ -40,13 +51,21 @@ record Manifest(RaftGroupId group, long startBaseOffset, List<SegmentSummary> cl
                 throw new CorruptMetadataException("truncated manifest");
             }
             RaftGroupId group = new RaftGroupId(in.getLong());
-            long startBaseOffset = in.getLong();
+            long startNumber = in.getLong();
             int count = in.getInt();
-            List<SegmentSummary> closed = new ArrayList<>();
+            List<SegmentSummary> summaries = new ArrayList<>();
             for (int i = 0; i < count; i++) {
-                closed.add(SegmentSummary.decode(in));
+                summaries.add(SegmentSummary.decode(in));
             }
-            return new Manifest(group, startBaseOffset, closed);
+            NavigableMap<Long, SegmentSummary> closed = new TreeMap<>();
+            for (SegmentSummary summary : summaries) {
+                closed.put(
+                        in.remaining() >= Long.BYTES
+                                ? in.getLong()
+                                : summary.header().baseOffset(),
+                        summary);
+            }
+            return new Manifest(group, startNumber, closed);
         } catch (NoSuchFileException | CorruptMetadataException | IllegalArgumentException unusable) {
             return null;
         }

@@ -6,6 +6,13 @@ import java.nio.file.Path;
 sealed interface ReadableSegment permits ClosedSegment, ActiveView {
     Path path();
 
+    default long number() {
+        return SegmentNames.number(path());
+    }
+
+    /** The size of its SHARE entries. */
+    long shareBytes();
+
     SegmentHeader header();
 
     /** Index of the last entry, one less than the base index if there is none. */

@@ -43,12 +43,12 @@ final class SegmentDirectory {
         return path;
     }
 
-    Path log(long baseOffset) {
-        return SegmentNames.log(path, baseOffset);
+    Path log(long number) {
+        return SegmentNames.log(path, number);
     }
 
-    Path index(long baseOffset) {
-        return SegmentNames.index(path, baseOffset);
+    Path index(long number) {
+        return SegmentNames.index(path, number);
     }
 
     Path manifest() {

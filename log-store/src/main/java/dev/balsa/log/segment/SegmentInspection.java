@@ -51,7 +51,7 @@ public final class SegmentInspection implements AutoCloseable {
      */
     public record Segment(
             Path file,
-            long baseOffset,
+            long number,
             long sizeBytes,
             long countedBytes,
             @Nullable LogPrefix prefix,
@@ -70,28 +70,28 @@ public final class SegmentInspection implements AutoCloseable {
     public List<Segment> segments() throws IOException {
         List<Segment> segments = new ArrayList<>();
         for (String name : directory.io.list(directory.path())) {
-            long base = SegmentNames.baseOffset(name, SegmentNames.LOG_SUFFIX);
-            if (base >= 0) {
-                segments.add(segment(base));
+            long number = SegmentNames.number(name, SegmentNames.LOG_SUFFIX);
+            if (number >= 0) {
+                segments.add(segment(number));
             }
         }
         return segments;
     }
 
-    private Segment segment(long baseOffset) throws IOException {
-        Path file = directory.log(baseOffset);
+    private Segment segment(long number) throws IOException {
+        Path file = directory.log(number);
         SegmentHeader header = header(file);
-        IndexFile index = IndexFile.read(directory.io, directory.index(baseOffset));
+        IndexFile index = IndexFile.read(directory.io, directory.index(number));
         long size;
         try (FileHandle handle = directory.io.open(file)) {
             size = handle.size();
         }
-        long checkpointed = baseOffset == checkpoint.segmentBaseOffset()
+        long checkpointed = number == checkpoint.segmentNumber()
                 ? Math.min(size, checkpoint.filePosition())
-                : baseOffset < checkpoint.segmentBaseOffset() ? size : 0;
+                : number < checkpoint.segmentNumber() ? size : 0;
         return new Segment(
                 file,
-                baseOffset,
+                number,
                 size,
                 checkpointed,
                 header == null ? null : header.prefix(),
@@ -114,7 +114,7 @@ public final class SegmentInspection implements AutoCloseable {
 
     /** Rows of a segment's index file; empty if it is missing or corrupt. */
     public List<IndexRow> indexRows(Segment segment) throws IOException {
-        IndexFile file = IndexFile.read(directory.io, directory.index(segment.baseOffset()));
+        IndexFile file = IndexFile.read(directory.io, directory.index(segment.number()));
         List<IndexRow> rows = new ArrayList<>();
         for (int i = 0; file != null && i < file.index().count(); i++) {
             SparseIndex index = file.index();
@@ -165,8 +165,8 @@ public final class SegmentInspection implements AutoCloseable {
             Segment next = i + 1 < checkpointed.size() ? checkpointed.get(i + 1) : null;
             verify(segment, next, problems);
         }
-        long active = checkpoint.segmentBaseOffset();
-        if (active >= 0 && checkpointed.stream().noneMatch(segment -> segment.baseOffset() == active)) {
+        long active = checkpoint.segmentNumber();
+        if (active >= 0 && checkpointed.stream().noneMatch(segment -> segment.number() == active)) {
             problems.add(directory.log(active) + ": missing, although the journal says that entries up to index "
                     + checkpoint.lastIndex() + " end in it");
         }
@@ -175,7 +175,7 @@ public final class SegmentInspection implements AutoCloseable {
         }
         for (EntryRefs entry : directEntries) {
             if (DirectEntryReader.read(directory, entry, entry.firstIndex()).isEmpty()) {
-                problems.add(directory.log(entry.segmentBaseOffset()) + " at byte " + entry.position() + ", entry "
+                problems.add(directory.log(entry.segmentNumber()) + " at byte " + entry.position() + ", entry "
                         + entry.firstIndex() + ": corrupt, and the journal holds only a reference to it");
             }
         }
@@ -189,10 +189,10 @@ public final class SegmentInspection implements AutoCloseable {
             return;
         }
         SegmentPosition end;
-        if (segment.baseOffset() == checkpoint.segmentBaseOffset()) {
+        if (segment.number() == checkpoint.segmentNumber()) {
             end = checkpoint;
         } else if (next != null && next.prefix() != null) {
-            end = new SegmentPosition(next.prefix(), 0, segment.baseOffset(), segment.countedBytes());
+            end = new SegmentPosition(next.prefix(), 0, segment.number(), segment.countedBytes());
         } else {
             problems.add(segment.file() + ": cannot determine where the segment should end");
             return;
@@ -203,7 +203,7 @@ public final class SegmentInspection implements AutoCloseable {
             problems.add(range.file() + " at bytes " + range.position() + " to " + range.endPosition() + ", entries "
                     + range.firstIndex() + " to " + range.lastIndex() + ": " + range.cause());
         }
-        Path index = directory.index(segment.baseOffset());
+        Path index = directory.index(segment.number());
         if (directory.io.exists(index) && segment.indexRows() < 0) {
             problems.add(index + ": corrupt; it will be rebuilt on demand");
         }

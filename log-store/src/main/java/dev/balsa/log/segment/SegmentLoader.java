@@ -12,7 +12,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -48,37 +51,37 @@ final class SegmentLoader {
 
     Result run() throws IOException {
         discardBeyondCheckpoint();
-        if (checkpoint.segmentBaseOffset() < 0) {
+        if (checkpoint.segmentNumber() < 0) {
             return new Result(List.of(), null, List.of(), directoryChanged, false);
         }
         Manifest manifest = readManifest();
-        List<SegmentSummary> listed = manifest == null ? List.of() : manifest.closed();
+        NavigableMap<Long, SegmentSummary> listed = manifest == null ? new TreeMap<>() : manifest.closed();
         SegmentHeader header = activeHeader(listed);
-        List<SegmentSummary> closed;
+        NavigableMap<Long, SegmentSummary> closed;
         if (isManifestComplete(manifest, header)) {
             closed = listed;
-            deleteSegmentsBefore(header.baseOffset(), listed);
+            deleteSegmentsBefore(listed.isEmpty() ? checkpoint.segmentNumber() : listed.firstKey());
         } else {
             closed = rebuildFromFiles(header, listed);
         }
         reportMissingFiles(closed);
         ActiveSegment active = openActive(header);
-        closed = withoutDeleted(closed, active.logStartOffset());
-        List<ClosedSegment> segments = closed.stream()
-                .map(summary -> new ClosedSegment(directory.log(summary.header().baseOffset()), summary, null))
+        dropDeleted(closed, active.logStartOffset());
+        List<ClosedSegment> segments = closed.entrySet().stream()
+                .map(one -> new ClosedSegment(directory.log(one.getKey()), one.getValue(), null))
                 .toList();
         return new Result(segments, active, List.copyOf(corruption), directoryChanged, manifestStale);
     }
 
     private void discardBeyondCheckpoint() throws IOException {
-        long lastBase = checkpoint.segmentBaseOffset();
+        long lastNumber = checkpoint.segmentNumber();
         for (String name : directory.io.list(directory.path())) {
-            if (SegmentNames.baseOffset(name, SegmentNames.LOG_SUFFIX) > lastBase) {
+            if (SegmentNames.number(name, SegmentNames.LOG_SUFFIX) > lastNumber) {
                 directory.leftovers.add(directory.path().resolve(name));
             }
             boolean discard = name.endsWith(SegmentNames.UNFINISHED_SUFFIX)
-                    || SegmentNames.baseOffset(name, SegmentNames.INDEX_SUFFIX) > lastBase
-                    || (lastBase < 0 && name.equals(SegmentNames.MANIFEST));
+                    || SegmentNames.number(name, SegmentNames.INDEX_SUFFIX) > lastNumber
+                    || (lastNumber < 0 && name.equals(SegmentNames.MANIFEST));
             if (discard) {
                 delete(directory.path().resolve(name));
             }
@@ -99,11 +102,7 @@ final class SegmentLoader {
         requireGroup(manifest.group(), directory.manifest());
         // It is written before the checkpoint, so after a crash it may list segments that the checkpoint does not know.
         return new Manifest(
-                manifest.group(),
-                manifest.startBaseOffset(),
-                manifest.closed().stream()
-                        .filter(summary -> summary.header().baseOffset() < checkpoint.segmentBaseOffset())
-                        .toList());
+                manifest.group(), manifest.startNumber(), manifest.closed().headMap(checkpoint.segmentNumber(), false));
     }
 
     /** Whether the manifest lists every segment up to the active one, and none as corrupt. */
@@ -111,12 +110,12 @@ final class SegmentLoader {
         if (manifest == null) {
             return olderSegments().isEmpty();
         }
-        List<SegmentSummary> closed = manifest.closed();
+        List<SegmentSummary> closed = List.copyOf(manifest.closed().values());
         if (closed.isEmpty()) {
-            return manifest.startBaseOffset() == active.baseOffset()
+            return manifest.startNumber() == checkpoint.segmentNumber()
                     || olderSegments().isEmpty();
         }
-        if (closed.getFirst().header().baseOffset() != manifest.startBaseOffset()) {
+        if (manifest.closed().firstKey() != manifest.startNumber()) {
             return false;
         }
         for (int i = 0; i < closed.size(); i++) {
@@ -130,19 +129,18 @@ final class SegmentLoader {
     }
 
     /** Completes deletions that were pending when the broker stopped. */
-    private void deleteSegmentsBefore(long activeBaseOffset, List<SegmentSummary> closed) throws IOException {
-        long start =
-                closed.isEmpty() ? activeBaseOffset : closed.getFirst().header().baseOffset();
+    private void deleteSegmentsBefore(long start) throws IOException {
+
         List<Long> obsolete =
-                olderSegments().stream().filter(base -> base < start).toList();
+                olderSegments().stream().filter(number -> number < start).toList();
         if (!obsolete.isEmpty()) {
             // After a kill the new manifest may exist only in the page cache. A power cut would restore the old one,
             // which lists the deleted segments.
             directory.io.syncDirectory(directory.path());
         }
-        for (long base : obsolete) {
-            delete(directory.log(base));
-            delete(directory.index(base));
+        for (long number : obsolete) {
+            delete(directory.log(number));
+            delete(directory.index(number));
         }
     }
 
@@ -150,33 +148,31 @@ final class SegmentLoader {
      * Drops leading segments below the log start offset that are missing or corrupt, as an interrupted deletion leaves
      * them.
      */
-    private List<SegmentSummary> withoutDeleted(List<SegmentSummary> closed, long logStartOffset) throws IOException {
-        int count = 0;
-        while (count < closed.size()
-                && closed.get(count).nextOffset() <= logStartOffset
-                && isCorrupt(directory.log(closed.get(count).header().baseOffset()))) {
-            Path log = directory.log(closed.get(count).header().baseOffset());
+    private void dropDeleted(NavigableMap<Long, SegmentSummary> closed, long logStartOffset) throws IOException {
+        while (!closed.isEmpty()
+                && closed.firstEntry().getValue().nextOffset() <= logStartOffset
+                && isCorrupt(directory.log(closed.firstKey()))) {
+            long number = closed.pollFirstEntry().getKey();
+            Path log = directory.log(number);
             corruption.removeIf(range -> range.file().equals(log));
             delete(log);
-            delete(directory.index(closed.get(count).header().baseOffset()));
+            delete(directory.index(number));
             manifestStale = true;
-            count++;
         }
-        return closed.subList(count, closed.size());
     }
 
     private boolean isCorrupt(Path log) {
         return corruption.stream().anyMatch(range -> range.file().equals(log));
     }
 
-    /** Base offsets of the segments before the active one that have any file, oldest first. */
+    /** Numbers of the segments before the active one that have any file, oldest first. */
     private SortedSet<Long> olderSegments() throws IOException {
-        SortedSet<Long> bases = new TreeSet<>();
+        SortedSet<Long> numbers = new TreeSet<>();
         for (String name : directory.io.list(directory.path())) {
-            bases.add(SegmentNames.baseOffset(name, SegmentNames.LOG_SUFFIX));
-            bases.add(SegmentNames.baseOffset(name, SegmentNames.INDEX_SUFFIX));
+            numbers.add(SegmentNames.number(name, SegmentNames.LOG_SUFFIX));
+            numbers.add(SegmentNames.number(name, SegmentNames.INDEX_SUFFIX));
         }
-        return bases.subSet(0L, checkpoint.segmentBaseOffset());
+        return numbers.subSet(0L, checkpoint.segmentNumber());
     }
 
     /**
@@ -184,45 +180,56 @@ final class SegmentLoader {
      *
      * @param listed the manifest's summaries, if it is valid
      */
-    private List<SegmentSummary> rebuildFromFiles(SegmentHeader active, List<SegmentSummary> listed)
-            throws IOException {
+    private NavigableMap<Long, SegmentSummary> rebuildFromFiles(
+            SegmentHeader active, NavigableMap<Long, SegmentSummary> listed) throws IOException {
         manifestStale = true;
-        TreeSet<Long> bases = new TreeSet<>(olderSegments());
-        listed.forEach(summary -> bases.add(summary.header().baseOffset()));
-        List<SegmentSummary> found = new ArrayList<>();
+        TreeSet<Long> numbers = new TreeSet<>(olderSegments());
+        numbers.addAll(listed.keySet());
+        NavigableMap<Long, SegmentSummary> found = new TreeMap<>();
         SegmentHeader next = active;
-        for (long base : bases.descendingSet()) {
-            List<SegmentSummary> knownSummaries = knownSummaries(base, listed);
-            SegmentHeader header = readHeader(directory.log(base));
+        for (long number : numbers.descendingSet()) {
+            List<SegmentSummary> knownSummaries = knownSummaries(number, listed);
+            SegmentHeader header = readHeader(directory.log(number));
             if (header == null && !knownSummaries.isEmpty()) {
                 header = knownSummaries.getFirst().header();
             }
-            if (header == null && base == 0) {
+            if (header == null && number == 0) {
                 header = inferFirstHeader();
             }
-            if (header == null || header.baseOffset() != base) {
+            if (header == null || !mayHaveNumber(header, number, numbers, knownSummaries)) {
                 // Its entry range is unknown. The gap will be reported as corruption at the end of the previous
                 // segment.
                 continue;
             }
-            found.addFirst(rebuildSummary(header, next, knownSummaries));
+            found.put(number, rebuildSummary(number, header, next, knownSummaries));
             next = header;
         }
         return found;
     }
 
+    /** A number exceeds the base offset only if a predecessor has taken the one before it. */
+    private static boolean mayHaveNumber(
+            SegmentHeader header, long number, SortedSet<Long> numbers, List<SegmentSummary> known) {
+        if (header.baseOffset() >= number) {
+            return header.baseOffset() == number;
+        }
+        return known.isEmpty()
+                ? numbers.first() == number || numbers.contains(number - 1)
+                : known.getFirst().header().equals(header);
+    }
+
     /** The segment's summaries from its index file and the manifest, where available. */
-    private List<SegmentSummary> knownSummaries(long base, List<SegmentSummary> listed) throws IOException {
-        IndexFile index = IndexFile.read(directory.io, directory.index(base));
-        return Stream.concat(
-                        Stream.ofNullable(index).map(IndexFile::summary),
-                        listed.stream().filter(summary -> summary.header().baseOffset() == base))
+    private List<SegmentSummary> knownSummaries(long number, NavigableMap<Long, SegmentSummary> listed)
+            throws IOException {
+        IndexFile index = IndexFile.read(directory.io, directory.index(number));
+        return Stream.concat(Stream.ofNullable(index).map(IndexFile::summary), Stream.ofNullable(listed.get(number)))
                 .toList();
     }
 
-    private SegmentSummary rebuildSummary(SegmentHeader header, SegmentHeader next, List<SegmentSummary> knownSummaries)
+    private SegmentSummary rebuildSummary(
+            long number, SegmentHeader header, SegmentHeader next, List<SegmentSummary> knownSummaries)
             throws IOException {
-        Path path = directory.log(header.baseOffset());
+        Path path = directory.log(number);
         SegmentSummary complete = knownSummaries.stream()
                 .filter(summary ->
                         summary.header().equals(header) && summary.logChecksum() != 0 && summary.isFollowedBy(next))
@@ -236,16 +243,17 @@ final class SegmentLoader {
         // Without a recorded length the file may have been truncated; repair determines the real length.
         long endPosition = complete == null ? Math.max(sizeBytes, header.encodedBytes()) : complete.logBytes();
         SegmentStats stats = new SegmentStats(header, directory.settings.indexIntervalBytes());
-        SegmentPosition end = new SegmentPosition(next.prefix(), 0, header.baseOffset(), endPosition);
+        SegmentPosition end = new SegmentPosition(next.prefix(), 0, number, endPosition);
         List<CorruptRange> found = new SegmentScan(directory, path, stats, end).run();
         corruption.addAll(found);
         return stats.summary()
                 .withFile(endPosition, found.isEmpty() ? FileChecksum.of(directory, path, endPosition) : 0);
     }
 
-    private void reportMissingFiles(List<SegmentSummary> closed) throws IOException {
-        for (SegmentSummary summary : closed) {
-            Path path = directory.log(summary.header().baseOffset());
+    private void reportMissingFiles(NavigableMap<Long, SegmentSummary> closed) throws IOException {
+        for (Map.Entry<Long, SegmentSummary> segment : closed.entrySet()) {
+            SegmentSummary summary = segment.getValue();
+            Path path = directory.log(segment.getKey());
             if (!directory.io.exists(path)) {
                 corruption.removeIf(range -> range.file().equals(path));
                 corruption.add(new CorruptRange(
@@ -260,20 +268,24 @@ final class SegmentLoader {
     }
 
     /** Reads the active segment's header, falling back to its index file or the previous segment. */
-    private SegmentHeader activeHeader(List<SegmentSummary> closed) throws IOException {
-        long base = checkpoint.segmentBaseOffset();
-        Path path = directory.log(base);
+    private SegmentHeader activeHeader(NavigableMap<Long, SegmentSummary> closed) throws IOException {
+        long number = checkpoint.segmentNumber();
+        Path path = directory.log(number);
         SegmentHeader header = readHeader(path);
         if (header != null) {
             return header;
         }
-        IndexFile index = IndexFile.read(directory.io, directory.index(base));
+        IndexFile index = IndexFile.read(directory.io, directory.index(number));
         if (index != null) {
             header = index.summary().header();
-        } else if (!closed.isEmpty() && closed.getLast().nextOffset() == base) {
-            header = new SegmentHeader(group, closed.getLast().end().prefix());
+        } else if (!closed.isEmpty()
+                && SegmentNames.next(
+                                closed.lastKey(), closed.lastEntry().getValue().nextOffset())
+                        == number) {
+            header = new SegmentHeader(
+                    group, closed.lastEntry().getValue().end(closed.lastKey()).prefix());
         } else {
-            header = base == 0 ? inferFirstHeader() : null;
+            header = number == 0 ? inferFirstHeader() : null;
         }
         if (header == null) {
             throw new CorruptEntryException(
@@ -306,13 +318,13 @@ final class SegmentLoader {
     }
 
     private ActiveSegment openActive(SegmentHeader header) throws IOException {
-        Path path = directory.log(header.baseOffset());
+        Path path = directory.log(checkpoint.segmentNumber());
         long endPosition = checkpoint.filePosition();
         if (endPosition < header.encodedBytes() || checkpoint.lastIndex() < header.baseIndex() - 1) {
             throw new IOException("checkpoint " + checkpoint + " is before the first entry of " + path);
         }
         detectLeftovers(path, endPosition);
-        Path indexPath = directory.index(header.baseOffset());
+        Path indexPath = directory.index(checkpoint.segmentNumber());
         IndexFile index = IndexFile.read(directory.io, indexPath);
         boolean usable = index != null
                 && index.summary().header().equals(header)

@@ -6,10 +6,10 @@ package dev.balsa.log.segment;
  *
  * @param prefix summary of the entries before this position
  * @param lastKind kind code of the last entry, which may trigger a roll; 0 if the active segment is empty
- * @param segmentBaseOffset base offset of the active segment; -1 if there is none yet
+ * @param segmentNumber names the active segment; -1 if there is none yet
  * @param filePosition end of the last entry in the active segment's file
  */
-public record SegmentPosition(LogPrefix prefix, int lastKind, long segmentBaseOffset, long filePosition) {
+public record SegmentPosition(LogPrefix prefix, int lastKind, long segmentNumber, long filePosition) {
     public static final SegmentPosition EMPTY = before(LogPrefix.EMPTY);
 
     /** The position of a log that follows the prefix and has no segment yet. */

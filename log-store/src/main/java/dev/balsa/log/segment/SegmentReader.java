@@ -16,9 +16,12 @@ import java.util.concurrent.ConcurrentSkipListMap;
 final class SegmentReader {
     private static final long NO_OFFSET = -1;
 
+    /** A read of records ends in a run of SHARE entries of this size. The next one skips the rest through the index. */
+    private static final int MAX_SHARE_RUN_BYTES = 16 << 10;
+
     private final SegmentDirectory directory;
 
-    /** Rebuilt indexes by base offset, until the writer persists them. */
+    /** Rebuilt indexes by segment number, until the writer persists them. */
     private final ConcurrentSkipListMap<Long, IndexFile> rebuiltIndexes = new ConcurrentSkipListMap<>();
 
     SegmentReader(SegmentDirectory directory) {
@@ -27,7 +30,7 @@ final class SegmentReader {
 
     /** Entries from {@code index} on, which the segment must hold, up to its end or {@code maxBytes}, at least one. */
     List<Entry> fromIndex(ReadableSegment segment, long index, int maxBytes) throws IOException {
-        return atIndex(segment, index, maxBytes, cursor -> read(cursor, maxBytes, cursor::entry));
+        return atIndex(segment, index, maxBytes, cursor -> read(cursor, maxBytes, Integer.MAX_VALUE, cursor::entry));
     }
 
     /** The header of an entry that the segment holds. */
@@ -60,7 +63,8 @@ final class SegmentReader {
             ReadBuffers memory = new ReadBuffers(directory.pool.fetchBuffers);
             long limitPosition = cursor.position() + maxBytes;
             return new StoredEntries(
-                    read(cursor, maxBytes, () -> cursor.entry(memory, limitPosition)), memory::release);
+                    read(cursor, maxBytes, MAX_SHARE_RUN_BYTES, () -> cursor.entry(memory, limitPosition)),
+                    memory::release);
         }
     }
 
@@ -104,11 +108,11 @@ final class SegmentReader {
     /**
      * Persists rebuilt indexes; returns whether any was written. Writer only.
      *
-     * @param startBaseOffset base offset of the oldest segment. Indexes that a late reader rebuilt for older ones are
+     * @param startNumber number of the oldest segment. Indexes that a late reader rebuilt for older ones are
      *     dropped, since their files would leak
      */
-    boolean writeRebuiltIndexes(long startBaseOffset, SmallFile.Syncer syncer) throws IOException {
-        rebuiltIndexes.headMap(startBaseOffset).clear();
+    boolean writeRebuiltIndexes(long startNumber, SmallFile.Syncer syncer) throws IOException {
+        rebuiltIndexes.headMap(startNumber).clear();
         boolean written = false;
         for (Map.Entry<Long, IndexFile> each : rebuiltIndexes.entrySet()) {
             each.getValue().write(directory.io, directory.index(each.getKey()), syncer);
@@ -133,13 +137,17 @@ final class SegmentReader {
         T read() throws IOException;
     }
 
-    private static <T> List<T> read(FrameCursor cursor, int maxBytes, EntrySource<T> next) throws IOException {
+    private static <T> List<T> read(FrameCursor cursor, int maxBytes, int maxShareRunBytes, EntrySource<T> next)
+            throws IOException {
         List<T> entries = new ArrayList<>();
         long bytes = 0;
+        long shareRunBytes = 0;
         while (!cursor.atEnd()) {
             try {
-                bytes += cursor.header().lengthBytes();
-                if (bytes > maxBytes && !entries.isEmpty()) {
+                EntryHeader header = cursor.header();
+                bytes += header.lengthBytes();
+                shareRunBytes = header.kind() == EntryKind.SHARE ? shareRunBytes + header.lengthBytes() : 0;
+                if ((bytes > maxBytes || shareRunBytes > maxShareRunBytes) && !entries.isEmpty()) {
                     break;
                 }
                 entries.add(next.read());
@@ -187,8 +195,8 @@ final class SegmentReader {
         if (cached != null) {
             return cached;
         }
-        long baseOffset = segment.header().baseOffset();
-        IndexFile file = IndexFile.read(directory.io, directory.index(baseOffset));
+
+        IndexFile file = IndexFile.read(directory.io, directory.index(segment.number()));
         SparseIndex index =
                 file != null && file.summary().equals(segment.summary()) ? file.index() : rebuildIndex(segment);
         directory.cacheIndex(segment.path(), index);
@@ -198,12 +206,12 @@ final class SegmentReader {
     private SparseIndex rebuildIndex(ClosedSegment segment) throws IOException {
         SegmentSummary summary = segment.summary();
         SegmentStats stats = new SegmentStats(summary.header(), directory.settings.indexIntervalBytes());
-        boolean intact = new SegmentScan(directory, segment.path(), stats, summary.end())
+        boolean intact = new SegmentScan(directory, segment.path(), stats, summary.end(segment.number()))
                 .run()
                 .isEmpty();
         // The index of a corrupt segment lacks rows; if persisted, it would appear valid after the repair.
         if (intact) {
-            rebuiltIndexes.put(summary.header().baseOffset(), new IndexFile(summary, stats.index()));
+            rebuiltIndexes.put(segment.number(), new IndexFile(summary, stats.index()));
         }
         return stats.index();
     }

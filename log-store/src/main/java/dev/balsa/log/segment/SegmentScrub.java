@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Verifies a log's segments incrementally and locates corrupt ranges. Writer only. */
 final class SegmentScrub {
     private final SegmentDirectory directory;
-    private long segmentBaseOffset;
+    private long baseIndex;
     private long position;
     private long nextIndex;
     private long nextOffset;
@@ -23,7 +23,7 @@ final class SegmentScrub {
     }
 
     void rewind() {
-        segmentBaseOffset = 0;
+        baseIndex = 0;
         position = 0;
     }
 
@@ -37,7 +37,7 @@ final class SegmentScrub {
     Step step(LogView view, CorruptRanges known, int maxBytes) throws IOException {
         for (int i = 0; i < view.size(); i++) {
             ReadableSegment segment = view.segment(i);
-            if (segment.header().baseOffset() < segmentBaseOffset || known.affects(segment.path())) {
+            if (segment.header().baseIndex() < baseIndex || known.affects(segment.path())) {
                 continue;
             }
             try {
@@ -54,8 +54,8 @@ final class SegmentScrub {
 
     private Step read(ReadableSegment segment, int maxBytes) throws IOException {
         SegmentHeader header = segment.header();
-        if (header.baseOffset() != segmentBaseOffset || position == 0) {
-            segmentBaseOffset = header.baseOffset();
+        if (header.baseIndex() != baseIndex || position == 0) {
+            baseIndex = header.baseIndex();
             position = header.encodedBytes();
             nextIndex = header.baseIndex();
             nextOffset = header.baseOffset();
@@ -85,7 +85,7 @@ final class SegmentScrub {
     }
 
     private void advancePast(ReadableSegment segment) {
-        segmentBaseOffset = segment.header().baseOffset() + 1;
+        baseIndex = segment.header().baseIndex() + 1;
         position = 0;
     }
 
@@ -146,7 +146,7 @@ final class SegmentScrub {
                     "the segment header is corrupt"));
         }
         SegmentPosition endOfSegment = switch (segment) {
-            case ClosedSegment closed -> closed.summary().end();
+            case ClosedSegment closed -> closed.summary().end(segment.number());
             case ActiveView ignored -> end;
         };
         corruption.addAll(new SegmentScan(directory, path, stats, endOfSegment).run());

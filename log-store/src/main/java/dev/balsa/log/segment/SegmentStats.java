@@ -4,6 +4,7 @@ import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.entry.EntryHeader;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryId;
+import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.RecoveredLog.ConfigurationAt;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ final class SegmentStats {
     private final SparseIndex index;
 
     private long position;
+    private long shareBytes;
     private long lastRowPosition;
     private long lastIndex;
     private int lastTerm;
@@ -50,6 +52,7 @@ final class SegmentStats {
         this.indexIntervalBytes = indexIntervalBytes;
         this.index = index;
         this.position = summary.logBytes();
+        this.shareBytes = summary.shareBytes();
         this.lastRowPosition = index.count() == 0 ? 0 : index.position(index.count() - 1);
         this.lastIndex = summary.lastIndex();
         this.lastTerm = summary.lastTerm();
@@ -83,6 +86,7 @@ final class SegmentStats {
             firstAppendTimeMs = entry.appendTimeMs();
         }
         position += entry.lengthBytes();
+        shareBytes += entry.kind() == EntryKind.SHARE ? entry.lengthBytes() : 0;
         lastIndex = entry.index();
         lastTerm = entry.term();
         lastKind = entry.kind().code();
@@ -129,8 +133,8 @@ final class SegmentStats {
     }
 
     /** The position after the entries added so far. */
-    SegmentPosition end() {
-        return new SegmentPosition(prefixAtEnd(), lastKind, header.baseOffset(), position);
+    SegmentPosition end(long segmentNumber) {
+        return new SegmentPosition(prefixAtEnd(), lastKind, segmentNumber, position);
     }
 
     RollPolicy rollPolicy() {
@@ -172,6 +176,10 @@ final class SegmentStats {
 
     long lastAppendTimeMs() {
         return lastAppendTimeMs;
+    }
+
+    long shareBytes() {
+        return shareBytes;
     }
 
     long position() {
@@ -216,7 +224,8 @@ final class SegmentStats {
                 lastAppendTimeMs,
                 control,
                 terms,
-                configurations);
+                configurations,
+                shareBytes);
     }
 
     private static <T> List<T> with(List<T> list, T added) {

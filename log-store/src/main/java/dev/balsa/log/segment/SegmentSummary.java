@@ -14,12 +14,13 @@ import java.util.List;
  *
  * <pre>
  *  0 headerLength u32, then the segment header as stored in the file
- *    lastIndex u64 | lastTerm u32 | lastKind u8 | 3 reserved
+ *    lastIndex u64 | lastTerm u32 | lastKind u8 | hasShareBytes u8 | 2 reserved
  *    nextOffset u64 | logBytes u64 | logChecksum u32 | termCount u32
  *    maxTimestampMs i64 | firstAppendTimeMs i64 | lastAppendTimeMs i64
  *    logStartOffset u64 | segmentBytes u64
  *    per term: index u64 | offset u64 | term u32
  *    configurationCount u32, per configuration: index u64 | length u32 | {@link Configuration#encode}
+ *    shareBytes u64, only if hasShareBytes is 1
  * </pre>
  *
  * @param lastKind code of the last entry's kind, 0 if there is no entry
@@ -29,6 +30,7 @@ import java.util.List;
  * @param firstAppendTimeMs of the first entry, 0 if there is none
  * @param control the control state at its end
  * @param terms begins with the term of the first entry, whether the term began with it or before
+ * @param shareBytes the size of its SHARE entries
  */
 record SegmentSummary(
         SegmentHeader header,
@@ -43,7 +45,8 @@ record SegmentSummary(
         long lastAppendTimeMs,
         ControlState control,
         List<TermStart> terms,
-        List<ConfigurationAt> configurations) {
+        List<ConfigurationAt> configurations,
+        long shareBytes) {
     private static final int FIXED_BYTES = 80;
     private static final int TERM_BYTES = 20;
 
@@ -67,7 +70,8 @@ record SegmentSummary(
                 lastAppendTimeMs,
                 control,
                 terms,
-                configurations);
+                configurations,
+                shareBytes);
     }
 
     /** Whether a segment that begins with {@code next} can be the one after this. */
@@ -78,8 +82,8 @@ record SegmentSummary(
                 && header.group().equals(next.group());
     }
 
-    SegmentPosition end() {
-        return new SegmentStats(this, new SparseIndex(), 1).end();
+    SegmentPosition end(long segmentNumber) {
+        return new SegmentStats(this, new SparseIndex(), 1).end(segmentNumber);
     }
 
     byte[] encode() {
@@ -90,9 +94,13 @@ record SegmentSummary(
         for (byte[] configuration : encodedConfigurations) {
             size += 12 + configuration.length;
         }
-        ByteBuffer out = ByteBuffer.allocate(size);
+        ByteBuffer out = ByteBuffer.allocate(size + (shareBytes > 0 ? Long.BYTES : 0));
         out.putInt(headerBytes.remaining()).put(headerBytes);
-        out.putLong(lastIndex).putInt(lastTerm).put((byte) lastKind).put(new byte[3]);
+        out.putLong(lastIndex)
+                .putInt(lastTerm)
+                .put((byte) lastKind)
+                .put((byte) (shareBytes > 0 ? 1 : 0))
+                .put(new byte[2]);
         out.putLong(nextOffset).putLong(logBytes).putInt(logChecksum).putInt(terms.size());
         out.putLong(maxTimestampMs).putLong(firstAppendTimeMs).putLong(lastAppendTimeMs);
         out.putLong(control.logStartOffset()).putLong(control.segmentBytes());
@@ -106,6 +114,9 @@ record SegmentSummary(
                     .putInt(configuration.length)
                     .put(configuration);
         }
+        if (shareBytes > 0) {
+            out.putLong(shareBytes);
+        }
         return out.array();
     }
 
@@ -116,7 +127,8 @@ record SegmentSummary(
         long lastIndex = in.getLong();
         int lastTerm = in.getInt();
         int lastKind = in.get();
-        in.get(new byte[3]);
+        boolean hasShareBytes = in.get() != 0;
+        in.get(new byte[2]);
         long nextOffset = in.getLong();
         long logBytes = in.getLong();
         int logChecksum = in.getInt();
@@ -146,7 +158,13 @@ record SegmentSummary(
                 lastAppendTimeMs,
                 new ControlState(logStartOffset, segmentBytes),
                 terms(in, termCount),
-                configurations(in));
+                configurations(in),
+                hasShareBytes ? readLong(in) : 0);
+    }
+
+    private static long readLong(ByteBuffer in) throws CorruptMetadataException {
+        require(in, Long.BYTES);
+        return in.getLong();
     }
 
     private static boolean isKindOrNone(int code) {

@@ -17,6 +17,8 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,7 +93,7 @@ public final class SegmentedLog implements AutoCloseable {
         SegmentDirectory files = new SegmentDirectory(pool, directory);
         new SegmentLoader(files, group, SegmentPosition.EMPTY).run();
         files.leftovers.delete();
-        ActiveSegment active = ActiveSegment.create(files, new SegmentHeader(group, prefix));
+        ActiveSegment active = ActiveSegment.create(files, prefix.startOffset(), new SegmentHeader(group, prefix));
         SegmentLoader.Result opened = new SegmentLoader.Result(List.of(), active, List.of(), true, true);
         SegmentedLog log = new SegmentedLog(files, group, opened, active.end());
         pool.unforced.onWritten(log);
@@ -189,13 +191,13 @@ public final class SegmentedLog implements AutoCloseable {
                 directoryChanged = true;
             }
         }
-        if (reader.writeRebuiltIndexes(view.prefix().startOffset(), this::forceFile)) {
+        if (reader.writeRebuiltIndexes(view.startNumber(), this::forceFile)) {
             directoryChanged = true;
         }
         if (manifestStale) {
-            List<SegmentSummary> summaries =
-                    view.closed().stream().map(ClosedSegment::summary).toList();
-            new Manifest(group, view.prefix().startOffset(), summaries)
+            NavigableMap<Long, SegmentSummary> summaries = new TreeMap<>();
+            view.closed().forEach(closed -> summaries.put(closed.number(), closed.summary()));
+            new Manifest(group, view.startNumber(), summaries)
                     .write(directory.io, directory.manifest(), this::forceFile);
             manifestStale = false;
             directoryChanged = true;
@@ -236,17 +238,17 @@ public final class SegmentedLog implements AutoCloseable {
      *
      * @param startOffset first offset to keep
      * @param startIndex first index to keep
-     * @param checkpointBaseOffset base offset of the segment with the last durable checkpoint, which must be kept
+     * @param checkpointNumber number of the segment with the last durable checkpoint, which must be kept
      * @return whether any segment was removed
      */
-    public boolean retire(long startOffset, long startIndex, long checkpointBaseOffset) throws IOException {
+    public boolean retire(long startOffset, long startIndex, long checkpointNumber) throws IOException {
         requireUsable();
         List<ClosedSegment> closed = view.closed();
         int count = 0;
         while (count < closed.size() - rolled.size()
                 && closed.get(count).nextOffset() <= startOffset
                 && closed.get(count).lastIndex() < startIndex
-                && closed.get(count).header().baseOffset() < checkpointBaseOffset) {
+                && closed.get(count).number() < checkpointNumber) {
             count++;
         }
         if (count == 0) {
@@ -433,7 +435,7 @@ public final class SegmentedLog implements AutoCloseable {
                 SegmentSummary summary = stats.summary()
                         .withFile(stats.position(), FileChecksum.of(directory, segment.path(), stats.position()));
                 new IndexFile(summary, stats.index())
-                        .write(directory.io, directory.index(segment.header().baseOffset()), this::forceFile);
+                        .write(directory.io, directory.index(segment.number()), this::forceFile);
                 directory.cacheIndex(segment.path(), stats.index());
                 List<ClosedSegment> segments = new ArrayList<>(view.closed());
                 segments.set(segments.indexOf(closed), new ClosedSegment(segment.path(), summary, null));
@@ -553,7 +555,9 @@ public final class SegmentedLog implements AutoCloseable {
     private void roll() throws IOException {
         ActiveSegment full = active;
         ActiveSegment next = ActiveSegment.create(
-                directory, new SegmentHeader(group, view.end().prefix()));
+                directory,
+                SegmentNames.next(view.end().segmentNumber(), view.end().nextOffset()),
+                new SegmentHeader(group, view.end().prefix()));
         directoryChanged = true;
         List<ClosedSegment> segments = view.closed();
         if (full != null) {
@@ -638,7 +642,7 @@ public final class SegmentedLog implements AutoCloseable {
         for (ClosedSegment segment = retired.peek(); segment != null; segment = retired.peek()) {
             directory.invalidateIndex(segment.path());
             directory.delete(segment.path());
-            directory.delete(directory.index(segment.header().baseOffset()));
+            directory.delete(directory.index(segment.number()));
             retired.remove();
             isChanged = true;
         }

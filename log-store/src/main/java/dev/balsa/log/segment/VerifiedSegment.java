@@ -27,7 +27,7 @@ final class VerifiedSegment implements SegmentFiles {
         int checksum = FileChecksum.of(directory, path, segment.endPosition());
         SegmentStats stats = new SegmentStats(segment.header(), directory.settings.indexIntervalBytes());
         List<CorruptRange> corruption =
-                SegmentScrub.locate(directory, segment, stats, segment.summary().end());
+                SegmentScrub.locate(directory, segment, stats, segment.summary().end(segment.number()));
         if (!corruption.isEmpty()) {
             throw new CorruptEntryException(path, corruption.getFirst().position(), "the segment awaits its repair");
         }
@@ -43,7 +43,8 @@ final class VerifiedSegment implements SegmentFiles {
                         summary.nextOffset(),
                         summary.logBytes(),
                         summary.firstAppendTimeMs(),
-                        summary.lastAppendTimeMs()),
+                        summary.lastAppendTimeMs(),
+                        summary.shareBytes()),
                 checksum,
                 index.length,
                 (int) indexChecksum.getValue(),

@@ -430,7 +430,12 @@ public final class JournaledLogStore implements LogDirectory, LogJournal, AutoCl
             boolean isSlow = isBrokerSlow || syncs.isSlow();
             return capacity == DiskState.Capacity.AVAILABLE && !isSlow
                     ? DiskState.HEALTHY
-                    : new DiskState(capacity, false, isSlow);
+                    : new DiskState(
+                            capacity, false, isSlow, capacity == DiskState.Capacity.RESERVE && hasShareReserve());
+        }
+
+        private boolean hasShareReserve() {
+            return !journal.lacksSpare() && reserve.hasSpaceForShareEntries(commit.queuedBytes());
         }
 
         private DiskState.Capacity capacityWhenFull(SpacePriority priority) {

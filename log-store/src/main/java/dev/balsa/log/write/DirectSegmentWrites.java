@@ -90,13 +90,13 @@ public final class DirectSegmentWrites {
         if (group.pendingReset() != null) {
             return null;
         }
-        long checkpointedSegment = group.checkpointed().baseOffset();
+        long checkpointedSegment = group.checkpointed().segmentNumber();
         DirectSegmentWriter direct = group.segments().openDirectWriter();
         if (direct == null) {
             return null;
         }
         // Entries being moved to segments right now leave a gap here; the next frame can try again.
-        boolean isContiguous = direct.baseOffset() == checkpointedSegment
+        boolean isContiguous = direct.segmentNumber() == checkpointedSegment
                 && direct.skip(group.tail().range(direct.nextIndex(), Long.MAX_VALUE))
                 && direct.nextIndex() == group.journalState().lastDurableIndex() + 1;
         if (!isContiguous) {

@@ -6,7 +6,6 @@ import dev.balsa.log.replica.ReplicaLog;
 import dev.balsa.log.segment.LogPrefix;
 import dev.balsa.raft.core.Persist;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.HardState;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +49,7 @@ final class PendingWrite {
         boolean data = false;
         for (Entry entry : write.entries()) {
             size += entry.sizeBytes();
-            data |= entry.kind() == EntryKind.DATA;
+            data |= entry.kind().isClientLoad();
         }
         this.sizeBytes = size;
         this.holdsData = data;

@@ -194,8 +194,8 @@ public final class SegmentWriter {
      * checkpoint.
      */
     private boolean needsCheckpointForDirectWrites(ReplicaLog group) {
-        boolean isNewSegment = group.segments().end().segmentBaseOffset()
-                != group.checkpointed().baseOffset();
+        boolean isNewSegment =
+                group.segments().end().segmentNumber() != group.checkpointed().segmentNumber();
         long directBytes = group.segmentState().directBytes();
         return directBytes >= maxDirectBytes || (directBytes > 0 && isNewSegment);
     }

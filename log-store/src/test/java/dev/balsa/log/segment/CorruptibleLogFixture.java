@@ -151,7 +151,7 @@ abstract class CorruptibleLogFixture {
     }
 
     Path activeFile() {
-        return SegmentNames.log(DIRECTORY, checkpoint.segmentBaseOffset());
+        return SegmentNames.log(DIRECTORY, checkpoint.segmentNumber());
     }
 
     boolean isReadable(long index) throws IOException {

@@ -64,7 +64,7 @@ class SegmentCorruptionTest extends CorruptibleLogFixture {
     @Test
     void corrupt_active_segment_is_reported_not_truncated() throws IOException {
         Path active = activeFile();
-        disk.delete(SegmentNames.index(DIRECTORY, checkpoint.segmentBaseOffset()));
+        disk.delete(SegmentNames.index(DIRECTORY, checkpoint.segmentNumber()));
         Location location = dataIn(active, 1);
         disk.flipBit(location.file(), location.position() + 100, 2);
         for (int round = 0; round < 3; round++) {
@@ -89,7 +89,7 @@ class SegmentCorruptionTest extends CorruptibleLogFixture {
     /** With an append time of 0 the segment would seem decades old and be rolled. */
     @Test
     void segment_with_corrupt_first_entry_has_an_append_time() throws IOException {
-        disk.delete(SegmentNames.index(DIRECTORY, checkpoint.segmentBaseOffset()));
+        disk.delete(SegmentNames.index(DIRECTORY, checkpoint.segmentNumber()));
         long before = log.extents().getLast().firstAppendTimeMs();
         Location first = locations.values().stream()
                 .filter(location -> location.file().equals(activeFile()))
@@ -104,7 +104,7 @@ class SegmentCorruptionTest extends CorruptibleLogFixture {
 
     @Test
     void corrupt_entry_header_in_active_segment_is_skipped() throws IOException {
-        disk.delete(SegmentNames.index(DIRECTORY, checkpoint.segmentBaseOffset()));
+        disk.delete(SegmentNames.index(DIRECTORY, checkpoint.segmentNumber()));
         Location location = dataIn(activeFile(), 1);
         disk.flipBit(location.file(), location.position() + 17, 0);
         reopen();
@@ -118,7 +118,7 @@ class SegmentCorruptionTest extends CorruptibleLogFixture {
 
     @Test
     void corrupt_last_entry_keeps_the_log_end() throws IOException {
-        disk.delete(SegmentNames.index(DIRECTORY, checkpoint.segmentBaseOffset()));
+        disk.delete(SegmentNames.index(DIRECTORY, checkpoint.segmentNumber()));
         Location last = locations.get((long) entries.size());
         SegmentExtent before = log.extents().getLast();
         disk.flipBit(last.file(), last.position() + 8, 0);
@@ -135,7 +135,7 @@ class SegmentCorruptionTest extends CorruptibleLogFixture {
     @Test
     void truncated_or_missing_active_file_accepts_appends() throws IOException {
         for (long size : new long[] {checkpoint.filePosition() - 70, 30, 0}) {
-            disk.delete(SegmentNames.index(DIRECTORY, checkpoint.segmentBaseOffset()));
+            disk.delete(SegmentNames.index(DIRECTORY, checkpoint.segmentNumber()));
             try (FileHandle file = disk.open(activeFile())) {
                 file.truncate(size);
             }
@@ -161,7 +161,7 @@ class SegmentCorruptionTest extends CorruptibleLogFixture {
         reopen();
         assertEquals(1, log.corruption().size());
         assertReadsAll();
-        disk.delete(SegmentNames.index(DIRECTORY, checkpoint.segmentBaseOffset()));
+        disk.delete(SegmentNames.index(DIRECTORY, checkpoint.segmentNumber()));
         reopen();
         assertReadsAll();
         disk.delete(SegmentNames.manifest(DIRECTORY));

@@ -150,7 +150,7 @@ class SegmentRepairTest extends CorruptibleLogFixture {
         reopen();
         assertFalse(log.corruption().isEmpty());
         SegmentExtent second = log.extents().get(1);
-        assertTrue(log.retire(second.baseOffset(), Long.MAX_VALUE, checkpoint.segmentBaseOffset()));
+        assertTrue(log.retire(second.baseOffset(), Long.MAX_VALUE, checkpoint.segmentNumber()));
         assertEquals(List.of(), log.corruption());
     }
 
@@ -158,7 +158,7 @@ class SegmentRepairTest extends CorruptibleLogFixture {
     void recovery_deletes_orphaned_index() throws IOException {
         Path index = indexOf(closedFile(0));
         byte[] left = disk.content(index);
-        log.retire(log.extents().get(1).baseOffset(), Long.MAX_VALUE, checkpoint.segmentBaseOffset());
+        log.retire(log.extents().get(1).baseOffset(), Long.MAX_VALUE, checkpoint.segmentNumber());
         log.force();
         assertFalse(disk.exists(index));
         try (FileHandle file = disk.create(index)) {
@@ -174,7 +174,7 @@ class SegmentRepairTest extends CorruptibleLogFixture {
 
     private static Path indexOf(Path log) {
         return SegmentNames.index(
-                DIRECTORY, SegmentNames.baseOffset(log.getFileName().toString(), SegmentNames.LOG_SUFFIX));
+                DIRECTORY, SegmentNames.number(log.getFileName().toString(), SegmentNames.LOG_SUFFIX));
     }
 
     /** Repairs a few entries at a time, as a peer would, until a full scrub finds nothing. */

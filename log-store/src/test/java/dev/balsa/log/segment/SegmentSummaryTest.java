@@ -27,6 +27,19 @@ class SegmentSummaryTest {
     private static SegmentSummary endingWith(int kind) {
         SegmentHeader header = new SegmentHeader(new RaftGroupId(7), LogPrefix.EMPTY);
         return new SegmentSummary(
-                header, 1, 1, kind, 0, 200, 0, -1, 5, 5, new ControlState(0, 0), List.of(), List.of());
+                header,
+                1,
+                1,
+                kind,
+                0,
+                200,
+                0,
+                -1,
+                5,
+                5,
+                new ControlState(0, 0),
+                List.of(),
+                List.of(),
+                /* shareBytes= */ kind);
     }
 }

@@ -344,7 +344,7 @@ class SegmentedLogModelTest {
             }
             for (Path path : closed) {
                 Path index = SegmentNames.index(
-                        DIRECTORY, SegmentNames.baseOffset(path.getFileName().toString(), ".log"));
+                        DIRECTORY, SegmentNames.number(path.getFileName().toString(), ".log"));
                 assertArrayEquals(expected.get(index), actual.get(index), () -> name + ": " + index);
             }
             Path manifest = SegmentNames.manifest(DIRECTORY);

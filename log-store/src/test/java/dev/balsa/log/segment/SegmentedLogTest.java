@@ -218,14 +218,14 @@ class SegmentedLogTest {
         log.force();
         SegmentPosition checkpoint = log.end();
         int kept = entries.size();
-        byte[] before = disk.content(SegmentNames.log(DIRECTORY, checkpoint.segmentBaseOffset()));
+        byte[] before = disk.content(SegmentNames.log(DIRECTORY, checkpoint.segmentNumber()));
         int files = names(".log").size();
         appendRandom(200);
         log.force();
         reopen(checkpoint);
         assertEquals(checkpoint, log.end());
         assertEquals(files, names(".log").size());
-        assertArrayEquals(before, disk.content(SegmentNames.log(DIRECTORY, checkpoint.segmentBaseOffset())));
+        assertArrayEquals(before, disk.content(SegmentNames.log(DIRECTORY, checkpoint.segmentNumber())));
         entries.subList(kept, entries.size()).clear();
         assertReadsAll();
         reopen(SegmentPosition.EMPTY);

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Admission control for data entries on full or congested disks. Dropping an entry is safe because it is equivalent to
  * message loss. Control entries are always admitted, since elections and log start changes are needed to free disk
  * space. A control entry cannot commit before the data entries that precede it, so a full disk stores those on its
- * reserve.
+ * reserve. SHARE entries count as data, except on a disk that {@linkplain DiskState#hasShareReserve has space for them}.
  */
 final class DiskAdmission {
     private DiskAdmission() {}
@@ -20,8 +20,8 @@ final class DiskAdmission {
     static List<Entry> admitted(DiskState disk, List<Entry> entries, int from, Effects out) {
         return switch (disk.capacity()) {
             case AVAILABLE -> entries;
-            case RESERVE -> withoutTrailingData(entries, from);
-            case CONGESTED, FULL -> withoutData(entries, from, out);
+            case RESERVE -> withoutTrailingData(disk, entries, from);
+            case CONGESTED, FULL -> withoutData(disk, entries, from, out);
         };
     }
 
@@ -34,24 +34,24 @@ final class DiskAdmission {
                     state.settings.maxUncommittedBytes(),
                     state.log.get(peer.nextIndex()).sizeBytes());
             return withoutTrailingData(
-                    state.log.slice(peer.nextIndex(), dataBytes + LeaderLog.CONTROL_RESERVE_BYTES), 0);
+                    peer.disk(), state.log.slice(peer.nextIndex(), dataBytes + LeaderLog.CONTROL_RESERVE_BYTES), 0);
         }
         List<Entry> entries = state.log.slice(peer.nextIndex(), state.settings.maxAppendBytes());
-        return peer.disk().acceptsData() ? entries : withoutData(entries, 0, out);
+        return peer.disk().acceptsData() ? entries : withoutData(peer.disk(), entries, 0, out);
     }
 
-    private static List<Entry> withoutTrailingData(List<Entry> entries, int from) {
+    private static List<Entry> withoutTrailingData(DiskState disk, List<Entry> entries, int from) {
         int end = entries.size();
-        while (end > from && entries.get(end - 1).kind() == EntryKind.DATA) {
+        while (end > from && !disk.accepts(entries.get(end - 1).kind())) {
             end--;
         }
         return entries.subList(0, end);
     }
 
     /** Returns the prefix that ends before the first data entry at or after position {@code from}. */
-    private static List<Entry> withoutData(List<Entry> entries, int from, Effects out) {
+    private static List<Entry> withoutData(DiskState disk, List<Entry> entries, int from, Effects out) {
         for (int i = from; i < entries.size(); i++) {
-            if (entries.get(i).kind() == EntryKind.DATA) {
+            if (!disk.accepts(entries.get(i).kind())) {
                 out.mark("data-entries-dropped");
                 return entries.subList(0, i);
             }
@@ -64,11 +64,11 @@ final class DiskAdmission {
      * commit.
      */
     static @Nullable RejectReason rejectReason(GroupState state, PeerSet peers, List<? extends Proposal> proposals) {
-        if (state.disk().acceptsData() && !isMajorityFull(state, peers)) {
+        if (canCommit(EntryKind.DATA, state, peers)) {
             return null;
         }
         for (Proposal proposal : proposals) {
-            if (proposal.isData()) {
+            if (proposal.isData() || (proposal.isShare() && !canCommit(EntryKind.SHARE, state, peers))) {
                 return state.disk().capacity() == DiskState.Capacity.CONGESTED
                         ? RejectReason.OVERLOADED
                         : RejectReason.DISK_FULL;
@@ -77,13 +77,17 @@ final class DiskAdmission {
         return null;
     }
 
-    private static boolean isMajorityFull(GroupState state, PeerSet peers) {
+    private static boolean canCommit(EntryKind kind, GroupState state, PeerSet peers) {
+        return state.disk().accepts(kind) && !isMajorityFull(kind, state, peers);
+    }
+
+    private static boolean isMajorityFull(EntryKind kind, GroupState state, PeerSet peers) {
         Configuration configuration = state.configuration();
         int full = 0;
         for (int i = 0; i < configuration.voters().size(); i++) {
             PeerProgress peer = peers.find(configuration.voters().get(i));
             DiskState disk = peer == null ? state.disk() : peer.disk();
-            full += disk.isFull() ? 1 : 0;
+            full += disk.isFull() && !disk.accepts(kind) ? 1 : 0;
         }
         return 2 * full >= configuration.voters().size() && full > 0;
     }

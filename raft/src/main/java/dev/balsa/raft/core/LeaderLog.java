@@ -2,7 +2,6 @@ package dev.balsa.raft.core;
 
 import dev.balsa.raft.Check;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.Predecessor;
 import dev.balsa.raft.membership.Configuration;
 import java.util.ArrayList;
@@ -29,7 +28,7 @@ final class LeaderLog {
         boolean hasData = false;
         for (Proposal proposal : proposals) {
             bytes += proposal.sizeBytes();
-            hasData |= proposal.isData();
+            hasData |= proposal.isData() || proposal.isShare();
         }
         return uncommittedBytes == 0
                 || uncommittedBytes + bytes <= state.settings.maxUncommittedBytes()
@@ -92,6 +91,6 @@ final class LeaderLog {
     }
 
     private static int controlBytes(Entry entry) {
-        return entry.kind() == EntryKind.DATA ? 0 : entry.sizeBytes();
+        return entry.kind().isClientLoad() ? 0 : entry.sizeBytes();
     }
 }

@@ -9,4 +9,9 @@ public interface Proposal {
     default boolean isData() {
         return true;
     }
+
+    /** Whether the entry will be of kind {@link dev.balsa.raft.log.EntryKind#SHARE}. */
+    default boolean isShare() {
+        return false;
+    }
 }

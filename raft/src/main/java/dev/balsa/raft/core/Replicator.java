@@ -76,7 +76,8 @@ final class Replicator {
      * resent only once it reports capacity again.
      */
     void onDiskState(PeerProgress peer, DiskState disk, Effects out) {
-        boolean hasChanged = disk.acceptsData() != peer.disk().acceptsData();
+        boolean hasChanged = disk.acceptsData() != peer.disk().acceptsData()
+                || disk.hasShareReserve() != peer.disk().hasShareReserve();
         peer.setDisk(disk);
         if (hasChanged && peer.state() != PeerProgress.State.SNAPSHOT) {
             out.mark(disk.acceptsData() ? "peer-accepts-data" : "peer-rejects-data");

@@ -7,9 +7,10 @@ package dev.balsa.raft.log;
  * @param capacity whether data entries are accepted
  * @param isCorrupt a committed entry is unreadable and not yet repaired
  * @param isSlow writes are so slow that this replica would delay the group as leader
+ * @param hasShareReserve the disk is full, but has space for SHARE entries, so that queues can drain
  */
-public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow) {
-    /** Capacity for data entries. Hard state and control entries are always accepted. */
+public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow, boolean hasShareReserve) {
+    /** Capacity for data entries. Hard state and control entries other than SHARE are always accepted. */
     public enum Capacity {
         AVAILABLE,
         /** Transient backpressure: too many writes are in flight. */
@@ -25,6 +26,16 @@ public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow) {
     private static final int CAPACITY_BITS = 3;
     private static final int CORRUPT_BIT = 4;
     private static final int SLOW_BIT = 8;
+    private static final int SHARE_RESERVE_BIT = 16;
+
+    public DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow) {
+        this(capacity, isCorrupt, isSlow, /* hasShareReserve= */ false);
+    }
+
+    /** Whether an entry of this kind is accepted on its own. */
+    public boolean accepts(EntryKind kind) {
+        return acceptsData() || (kind == EntryKind.SHARE ? hasShareReserve : kind != EntryKind.DATA);
+    }
 
     public boolean acceptsData() {
         return capacity == Capacity.AVAILABLE;
@@ -51,7 +62,10 @@ public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow) {
             case FULL -> 2;
             case RESERVE -> 3;
         };
-        return bits | (isCorrupt ? CORRUPT_BIT : 0) | (isSlow ? SLOW_BIT : 0);
+        return bits
+                | (isCorrupt ? CORRUPT_BIT : 0)
+                | (isSlow ? SLOW_BIT : 0)
+                | (hasShareReserve ? SHARE_RESERVE_BIT : 0);
     }
 
     /** Decodes {@link #code}. A version without {@link Capacity#RESERVE} decodes it as full. */
@@ -65,6 +79,7 @@ public record DiskState(Capacity capacity, boolean isCorrupt, boolean isSlow) {
             case 3 -> Capacity.RESERVE;
             default -> Capacity.FULL;
         };
-        return new DiskState(capacity, (code & CORRUPT_BIT) != 0, (code & SLOW_BIT) != 0);
+        return new DiskState(
+                capacity, (code & CORRUPT_BIT) != 0, (code & SLOW_BIT) != 0, (code & SHARE_RESERVE_BIT) != 0);
     }
 }

@@ -25,6 +25,11 @@ public enum EntryKind {
         return code;
     }
 
+    /** Whether clients can cause any number of these entries, so that they must not use the reserves for the others. */
+    public boolean isClientLoad() {
+        return this == DATA || this == SHARE;
+    }
+
     /** @throws IllegalArgumentException if no kind has this code */
     public static EntryKind ofCode(int code) {
         return switch (code) {

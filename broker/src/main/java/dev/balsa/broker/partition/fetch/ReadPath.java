@@ -520,9 +520,11 @@ public final class ReadPath {
                 : AbortedBatches.NONE;
         List<ByteBuffer> batches = new ArrayList<>();
         long sizeBytes = 0;
+        boolean hasShareEntries = false;
         long nextOffset = minNextOffset;
         for (StoredEntry entry : entries.list()) {
             long entryEnd = entry.header().nextOffset();
+            hasShareEntries |= entry.header().kind() == EntryKind.SHARE;
             if (entry.header().kind() != EntryKind.DATA || entryEnd <= request.offset()) {
                 continue;
             }
@@ -545,7 +547,7 @@ public final class ReadPath {
                 ? payloadBytes(entries) - sizeBytes
                 : 0;
         StoredEntries memory = entries;
-        if (discardedBytes > sizeBytes) {
+        if (discardedBytes > sizeBytes || (hasShareEntries && sizeBytes < request.maxBytes() / 2)) {
             // Only the returned batches are charged to the reader, so they must not keep much larger buffers alive.
             batches.replaceAll(ReadPath::copy);
             entries.close();

@@ -60,7 +60,7 @@ record TieringPlan(List<Step> steps, long lagBytes, long closedMs) {
         long lagBytes = 0;
         long closedMs = 0;
         for (int i = extents.size() - 2; i >= 0 && extents.get(i).nextOffset() > uploadOffset; i--) {
-            lagBytes += extents.get(i).sizeBytes();
+            lagBytes += extents.get(i).holdsRecord() ? extents.get(i).sizeBytes() : 0;
             closedMs = Math.max(
                     extents.get(i).lastAppendTimeMs(), extents.get(i + 1).firstAppendTimeMs());
         }

@@ -16,4 +16,9 @@ public record ControlProposal(EntryKind kind, byte[] payload) implements Proposa
     public boolean isData() {
         return kind == EntryKind.DATA;
     }
+
+    @Override
+    public boolean isShare() {
+        return kind == EntryKind.SHARE;
+    }
 }

@@ -2,6 +2,7 @@ package dev.balsa.broker.replication.retention;
 
 import dev.balsa.log.SegmentExtent;
 import java.util.List;
+import java.util.function.ToLongFunction;
 
 /**
  * The retention entries that a partition leader should propose. They take effect on commit, so all replicas act alike,
@@ -47,21 +48,26 @@ record RetentionPlan(long rollSegmentBytes, long logStartOffset) {
                         || isExpired(active, policy.tiering().localRetentionMs(), nowMs)
                         || active.lastAppendTimeMs() > plausibleUntilMs);
         long roll = policy.segmentBytes() != effectiveSegmentBytes ? policy.segmentBytes() : isAged ? 0 : NONE;
-        long start = start(extents, policy.retentionMs(), policy.retentionBytes(), nowMs);
+        long start = start(extents, SegmentExtent::retainedBytes, policy.retentionMs(), policy.retentionBytes(), nowMs);
 
         return new RetentionPlan(roll, start > logStartOffset ? start : NONE);
     }
 
     /** Computes the new log start offset. The active segment is never deleted; once expired, it is rolled first. */
-    static long start(List<SegmentExtent> extents, long retentionMs, long retentionBytes, long nowMs) {
-        long total = extents.stream().mapToLong(SegmentExtent::sizeBytes).sum();
+    static long start(
+            List<SegmentExtent> extents,
+            ToLongFunction<SegmentExtent> size,
+            long retentionMs,
+            long retentionBytes,
+            long nowMs) {
+        long total = extents.stream().mapToLong(size).sum();
         long start = extents.getFirst().baseOffset();
         for (SegmentExtent extent : extents.subList(0, extents.size() - 1)) {
-            boolean exceedsSize = retentionBytes >= 0 && total - extent.sizeBytes() >= retentionBytes;
+            boolean exceedsSize = retentionBytes >= 0 && total - size.applyAsLong(extent) >= retentionBytes;
             if (!exceedsSize && !isExpired(extent, retentionMs, nowMs)) {
                 break;
             }
-            total -= extent.sizeBytes();
+            total -= size.applyAsLong(extent);
             start = extent.nextOffset();
         }
         return start;

@@ -39,6 +39,7 @@ public record TieringPolicy(Mode mode, long localRetentionMs, long localRetentio
                 ? 0
                 : RetentionPlan.start(
                         SegmentExtent.withPlausibleTimes(extents, plausibleUntilMs),
+                        SegmentExtent::sizeBytes,
                         localRetentionMs,
                         localRetentionBytes,
                         nowMs);

@@ -48,7 +48,7 @@ final class RandomMessages {
             case 7 -> new RaftMessage.Heartbeat(term(), index(), index());
             case 8 ->
                 new RaftMessage.HeartbeatResponse(
-                        term(), index(), index(), DiskState.ofCode(random.nextInt(16)), random.nextBoolean());
+                        term(), index(), index(), DiskState.ofCode(random.nextInt(32)), random.nextBoolean());
             case 9 -> new RaftMessage.ObserverHello(term(), index(), term());
             case 10 ->
                 new RaftMessage.TimeoutNow(
@@ -61,7 +61,7 @@ final class RandomMessages {
             case 14 -> new RaftMessage.Quiesce(term(), index(), index(), random.nextLong(), random.nextBoolean());
             case 15 ->
                 new RaftMessage.QuiesceResponse(
-                        term(), index(), random.nextLong(), DiskState.ofCode(random.nextInt(16)));
+                        term(), index(), random.nextLong(), DiskState.ofCode(random.nextInt(32)));
             case 16 -> new RaftMessage.Wake(term(), random.nextLong());
             case 17 -> new RaftMessage.WakeAck(random.nextLong());
             case 18 -> new RaftMessage.Ping(random.nextLong(), index(), random.nextBoolean());
