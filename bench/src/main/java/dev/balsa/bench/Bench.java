@@ -7,6 +7,8 @@ import dev.balsa.bench.compare.WideConsumer;
 import dev.balsa.bench.consumergroups.ConsumerGroups;
 import dev.balsa.bench.growth.Ageing;
 import dev.balsa.bench.growth.IdleState;
+import dev.balsa.bench.queue.OrderedWorkers;
+import dev.balsa.bench.queue.ShareConsumers;
 import dev.balsa.bench.scenario.Builds;
 import dev.balsa.bench.scenario.Compaction;
 import dev.balsa.bench.scenario.Density;
@@ -50,6 +52,8 @@ import picocli.CommandLine.Option;
             Search.class,
             Compaction.class,
             ConsumerGroups.class,
+            ShareConsumers.class,
+            OrderedWorkers.class,
             Consume.class,
             WideConsumer.class,
             Density.class,
