@@ -4,6 +4,7 @@ import static dev.balsa.kafka.KafkaTestCluster.eventually;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -57,6 +58,7 @@ import org.apache.kafka.clients.admin.CreatePartitionsOptions;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.FeatureUpdate;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -822,6 +824,34 @@ class SecurityTest {
 
     private static Future<?> alterNothing(Admin user, ConfigResource resource) {
         return user.incrementalAlterConfigs(Map.of(resource, List.of())).all();
+    }
+
+    @Test
+    void shareGroupToolsNeedTheRightsOnTheGroupAndTheTopic() throws Exception {
+        addUser("foreman", AclOperation.DESCRIBE_CONFIGS);
+        var start = Map.of(new TopicPartition("foreman", 0), 0L);
+        var all = Map.of("foreman", new ListShareGroupOffsetsSpec());
+        admin.alterShareGroupOffsets("foreman", start).all().get();
+        try (Admin user = cluster.admin(sasl("PLAIN", "foreman", PASSWORD))) {
+            assertEquals(List.of(), List.copyOf(user.listGroups().all().get()));
+            grant("foreman", AclOperation.DESCRIBE, ResourceType.GROUP, "foreman");
+            assertEquals(
+                    Map.of("foreman", Map.of()),
+                    user.listShareGroupOffsets(all).all().get());
+            assertFalse(
+                    isAuthorized(user.alterShareGroupOffsets("foreman", start).all()));
+            grant("foreman", AclOperation.READ, ResourceType.GROUP, "foreman");
+            assertFalse(
+                    isAuthorized(user.alterShareGroupOffsets("foreman", start).all()));
+            grant("foreman", AclOperation.READ, ResourceType.TOPIC, "foreman");
+            assertTrue(
+                    isAuthorized(user.alterShareGroupOffsets("foreman", start).all()));
+            assertFalse(isAuthorized(
+                    user.deleteShareGroupOffsets("foreman", Set.of("foreman")).all()));
+            assertFalse(isAuthorized(user.deleteShareGroups(List.of("foreman")).all()));
+            grant("foreman", AclOperation.DELETE, ResourceType.GROUP, "foreman");
+            assertTrue(isAuthorized(user.deleteShareGroups(List.of("foreman")).all()));
+        }
     }
 
     @Test

@@ -19,6 +19,7 @@ import dev.balsa.broker.api.group.ClassicGroupApi;
 import dev.balsa.broker.api.group.GroupApi;
 import dev.balsa.broker.api.group.GroupFaultApi;
 import dev.balsa.broker.api.group.OffsetApi;
+import dev.balsa.broker.api.group.ShareGroupApi;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.queue.QueueAdminApi;
 import dev.balsa.broker.api.search.SearchApi;
@@ -34,6 +35,7 @@ public record BrokerApi(
         ReplicaSelector replicaSelector,
         GroupApi groups,
         ClassicGroupApi classicGroups,
+        ShareGroupApi shareGroups,
         OffsetApi offsets,
         TransactionApi transactions,
         ProducersApi producers,

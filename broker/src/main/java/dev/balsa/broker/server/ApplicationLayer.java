@@ -25,6 +25,7 @@ import dev.balsa.broker.api.group.GroupRouter;
 import dev.balsa.broker.api.group.GroupTypes;
 import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.api.group.PartitionPositions;
+import dev.balsa.broker.api.group.ShareGroupApi;
 import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.produce.CheckedProducerIds;
@@ -50,6 +51,7 @@ import dev.balsa.broker.peer.PeerClient;
 import dev.balsa.broker.peer.QueueAdminClient;
 import dev.balsa.broker.peer.RelayClient;
 import dev.balsa.broker.security.access.AuditLog;
+import dev.balsa.proto.v1.QueueStart;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.List;
 
@@ -143,6 +145,7 @@ record ApplicationLayer(
         var offsets = new OffsetApi(
                 groups, machines.topics, positions, registrar, context.wallClock(), clock, access, interception);
         var activity = new ActivityHistory(brokerId, clock);
+        var groupApi = new GroupApi(groups, machines.topics, offsets, peers, clock, access, interception);
         var classicGroups = new ClassicGroupApi(groups, metadata, clock, access, interception);
         var faults = context.faults().api(brokerId, access);
         var backups = BackupLayer.of(context, metadata, replication, machines, control, controller, access);
@@ -162,8 +165,17 @@ record ApplicationLayer(
                 fetch,
                 new SearchApi(metadata, partitions, fetch, access, threads.searches(), clock),
                 new ReplicaSelector(metadata::image, settings.selectsReplicasByRack()),
-                new GroupApi(groups, machines.topics, offsets, peers, clock, access, interception),
+                groupApi,
                 classicGroups,
+                new ShareGroupApi(
+                        groupApi,
+                        groups,
+                        metadata,
+                        (request, group, topic) ->
+                                queueResolver.resolve(request, group, topic, QueueStart.QUEUE_START_UNSPECIFIED),
+                        threads::scheduleUnlessStopped,
+                        clock,
+                        access),
                 offsets,
                 transactions.api(),
                 transactions.producers(),

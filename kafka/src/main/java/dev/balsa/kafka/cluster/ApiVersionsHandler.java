@@ -32,7 +32,8 @@ public final class ApiVersionsHandler {
                         MAX_VERSION,
                         ApiVersionsRequestData.class,
                         new ApiVersionsHandler(others)::handle)
-                .withNote("Reports `transaction.version` 2, `group.version` 1 and `metadata.version` 4.4-IV2.");
+                .withNote(
+                        "Reports `transaction.version` 2, `group.version` 1, `share.version` 2 and `metadata.version` 4.4-IV2.");
     }
 
     private CompletableFuture<ApiVersionsResponseData> handle(KafkaRequest request, ApiVersionsRequestData body) {

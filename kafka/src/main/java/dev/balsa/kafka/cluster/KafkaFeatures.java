@@ -21,8 +21,15 @@ public final class KafkaFeatures {
      * Clients choose KIP-848 groups and KIP-890 transactions by these. Management tools infer the Kafka release, and so
      * the calls that they may use, from {@code metadata.version}; level 33 is 4.4-IV2.
      */
-    static final Map<String, Short> LEVELS =
-            Map.of("group.version", (short) 1, "transaction.version", (short) 2, "metadata.version", (short) 33);
+    static final Map<String, Short> LEVELS = Map.of(
+            "group.version",
+            (short) 1,
+            "share.version",
+            (short) 2,
+            "transaction.version",
+            (short) 2,
+            "metadata.version",
+            (short) 33);
 
     private KafkaFeatures() {}
 

@@ -87,7 +87,7 @@ final class ConsumerMembership {
         }
     }
 
-    private static void require(boolean condition, String remedy) {
+    static void require(boolean condition, String remedy) {
         if (!condition) {
             throw Errors.INVALID_REQUEST.exception("the heartbeat is malformed; " + remedy);
         }

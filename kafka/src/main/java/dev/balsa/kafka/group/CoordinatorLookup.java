@@ -44,7 +44,7 @@ final class CoordinatorLookup {
             return request.api().transactions().findCoordinator(request, key);
         }
         return Futures.failed(Failures.invalid(
-                "there are no coordinators of type " + type + "; use a consumer group instead of a share group"));
+                "there are no coordinators of type " + type + "; ask for that of a group or a transactional id"));
     }
 
     private static Coordinator found(KafkaRequest request, String key, CoordinatorLocation location) {

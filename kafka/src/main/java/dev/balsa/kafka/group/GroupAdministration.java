@@ -1,10 +1,13 @@
 package dev.balsa.kafka.group;
 
+import dev.balsa.broker.api.BrokerApi;
+import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.coordinator.group.state.ClassicGroup;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.security.access.AclOperation;
 import dev.balsa.common.error.ErrorReason;
-import dev.balsa.kafka.protocol.KafkaErrors;
 import dev.balsa.kafka.protocol.KafkaRequest;
+import dev.balsa.proto.v1.DeleteQueueRequest;
 import dev.balsa.proto.v1.GroupListing;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import java.util.List;
@@ -22,11 +25,32 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Serves ListGroups and DeleteGroups. */
 final class GroupAdministration {
+    private static final String SHARE = "share";
+
     private GroupAdministration() {}
 
     /** Lists the groups that this broker coordinates; clients ask every broker. */
     static CompletableFuture<ListGroupsResponseData> list(KafkaRequest request, ListGroupsRequestData body) {
-        return list(request, body, "", new ListGroupsResponseData());
+        var response = new ListGroupsResponseData();
+        if (!matches(body.typesFilter(), SHARE)) {
+            return list(request, body, "", response);
+        }
+        return request.api()
+                .shareGroups()
+                .list(request)
+                .thenCompose(shareGroups -> {
+                    shareGroups.forEach((name, members) -> response.groups()
+                            .add(new ListedGroup()
+                                    .setGroupId(name)
+                                    .setProtocolType(SHARE)
+                                    .setGroupType(SHARE)
+                                    .setGroupState(ShareMembership.state(members))));
+                    response.groups().removeIf(group -> !matches(body.statesFilter(), group.groupState()));
+                    return list(request, body, "", response);
+                })
+                .exceptionallyCompose(error -> Futures.failure(error).reason().isRetriable()
+                        ? loading()
+                        : CompletableFuture.failedFuture(error));
     }
 
     private static CompletableFuture<ListGroupsResponseData> list(
@@ -37,8 +61,7 @@ final class GroupAdministration {
                 .build();
         return request.api().groups().list(request, query).thenCompose(page -> {
             if (page.getUnreachablePartitionsCount() > 0) {
-                return CompletableFuture.completedFuture(
-                        new ListGroupsResponseData().setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));
+                return loading();
             }
             page.getGroupsList().stream()
                     .map(GroupAdministration::listed)
@@ -49,6 +72,11 @@ final class GroupAdministration {
                     ? CompletableFuture.completedFuture(response)
                     : list(request, body, page.getNextPageToken(), response);
         });
+    }
+
+    private static CompletableFuture<ListGroupsResponseData> loading() {
+        return CompletableFuture.completedFuture(
+                new ListGroupsResponseData().setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));
     }
 
     /** As in Kafka, a group that has never had a member is a classic one without a protocol type. */
@@ -92,10 +120,7 @@ final class GroupAdministration {
     static CompletableFuture<DeleteGroupsResponseData> delete(KafkaRequest request, DeleteGroupsRequestData body) {
         return Parts.each(
                         body.groupsNames(),
-                        name -> request.api()
-                                .groups()
-                                .delete(request, name)
-                                .thenApply(_ -> new DeletableGroupResult().setGroupId(name)),
+                        name -> delete(request, name).thenApply(_ -> new DeletableGroupResult().setGroupId(name)),
                         (name, failure) -> new DeletableGroupResult()
                                 .setGroupId(name)
                                 .setErrorCode(deletionError(failure).code())
@@ -107,10 +132,25 @@ final class GroupAdministration {
                 });
     }
 
+    private static CompletableFuture<Boolean> delete(KafkaRequest request, String name) {
+        BrokerApi api = request.api();
+        return api.groups().delete(request, name).thenApply(_ -> true).exceptionallyCompose(error -> {
+            if (Futures.failure(error).reason() != ErrorReason.UNKNOWN_GROUP) {
+                return CompletableFuture.failedFuture(error);
+            }
+            var queues = DeleteQueueRequest.newBuilder().setGroup(name).build();
+            return api.shareGroups()
+                    .checkChange(request, name, AclOperation.DELETE)
+                    .thenCompose(exists ->
+                            exists ? api.queueAdmin().delete(request, queues) : CompletableFuture.failedFuture(error))
+                    .thenApply(_ -> true);
+        });
+    }
+
     /** Kafka has no error for a deletion that meets an open transaction. With this one, clients retry. */
     static Errors deletionError(Failure failure) {
         return failure.reason() == ErrorReason.UNSTABLE_OFFSET
                 ? Errors.COORDINATOR_LOAD_IN_PROGRESS
-                : KafkaErrors.coordinator(failure);
+                : ShareMembership.error(failure);
     }
 }

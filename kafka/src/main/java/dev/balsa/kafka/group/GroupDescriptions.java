@@ -183,7 +183,7 @@ final class GroupDescriptions {
     }
 
     /** Kafka reports hosts as {@code InetAddress.toString} formats them. */
-    private static String host(MemberProfile profile) {
+    static String host(MemberProfile profile) {
         return "/" + profile.clientHost();
     }
 }

@@ -3,10 +3,13 @@ package dev.balsa.kafka.group;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.KafkaErrors;
 import java.util.List;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -15,6 +18,8 @@ import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -70,6 +75,47 @@ public final class GroupHandlers {
                                 1,
                                 ConsumerGroupDescribeRequestData.class,
                                 GroupDescriptions::describe)
-                        .onCoordinator());
+                        .onCoordinator(),
+                ApiHandler.of(
+                                ApiKeys.SHARE_GROUP_HEARTBEAT,
+                                1,
+                                1,
+                                ShareGroupHeartbeatRequestData.class,
+                                ShareMembership::heartbeat)
+                        .withErrors(ShareMembership::error)
+                        .withNote("Racks are ignored."),
+                ApiHandler.of(
+                                ApiKeys.SHARE_GROUP_DESCRIBE,
+                                1,
+                                1,
+                                ShareGroupDescribeRequestData.class,
+                                ShareMembership::describe)
+                        .withErrors(ShareMembership::error)
+                        .withNote("Consumers that use gRPC or HTTP are not members."),
+                ApiHandler.of(
+                                ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
+                                0,
+                                1,
+                                DescribeShareGroupOffsetsRequestData.class,
+                                ShareOffsetDescriptions::describe)
+                        .withErrors(ShareMembership::error)
+                        .withNote("Includes every confirmed acknowledgement."),
+                ApiHandler.of(
+                                ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
+                                0,
+                                0,
+                                AlterShareGroupOffsetsRequestData.class,
+                                ShareOffsetChanges::alter)
+                        .withErrors(ShareMembership::error)
+                        .withNote(
+                                "Offsets are clamped to the log. A partition with a locked record or an unwritten dead letter gets `NON_EMPTY_GROUP`."),
+                ApiHandler.of(
+                                ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
+                                0,
+                                0,
+                                DeleteShareGroupOffsetsRequestData.class,
+                                ShareOffsetChanges::delete)
+                        .withErrors(ShareMembership::error)
+                        .withNote("Deletes the group's queue on each topic."));
     }
 }

@@ -2,7 +2,9 @@ package dev.balsa.kafka.group;
 
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.kafka.protocol.Chunks;
+import dev.balsa.proto.v1.PartitionError;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -31,6 +33,10 @@ final class Parts {
                     () -> operation.apply(key).exceptionally(error -> onFailure.apply(key, Futures.failure(error))));
         }
         return Chunks.run(operations, MAX_IN_FLIGHT);
+    }
+
+    static Failure failure(PartitionError error) {
+        return Failure.of(ErrorReason.named(error.getReason()).orElse(ErrorReason.INTERNAL), error.getMessage());
     }
 
     /** Kafka's null strings are empty in the application layer. */

@@ -1,6 +1,8 @@
 package dev.balsa.kafka.group;
 
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,6 +17,12 @@ final class TopicIds {
 
     static Uuid toKafka(UUID id) {
         return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
+    }
+
+    /** Returns the zero id if there is no such topic. */
+    static Uuid of(KafkaRequest request, String name) {
+        TopicImage topic = request.cluster().topic(name);
+        return topic == null ? Uuid.ZERO_UUID : toKafka(topic.id());
     }
 
     static UUID fromKafka(Uuid id) {

@@ -12,8 +12,13 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /** Removes from a response what a broker is free to choose. */
 final class Normalizer {
     private static final Set<String> IDS = Set.of("topic_id", "member_id", "leader", "producer_id");
-    private static final Set<String> TEXTS =
-            Set.of("error_message", "documentation", "cluster_id", "log_dir", "replica_directory_id");
+    private static final Set<String> TEXTS = Set.of(
+            "error_message",
+            "acknowledge_error_message",
+            "documentation",
+            "cluster_id",
+            "log_dir",
+            "replica_directory_id");
 
     /** Of these, only the negative values with a special meaning are compared. */
     private static final Set<String> COUNTERS = Set.of(
@@ -34,6 +39,12 @@ final class Normalizer {
     /** These also return what other sequences have created. */
     private static final Set<ApiKeys> LISTINGS =
             Set.of(ApiKeys.LIST_GROUPS, ApiKeys.LIST_TRANSACTIONS, ApiKeys.LIST_CONFIG_RESOURCES);
+
+    private static final Set<ApiKeys> ASSIGNMENTS = Set.of(
+            ApiKeys.CONSUMER_GROUP_HEARTBEAT,
+            ApiKeys.CONSUMER_GROUP_DESCRIBE,
+            ApiKeys.SHARE_GROUP_HEARTBEAT,
+            ApiKeys.SHARE_GROUP_DESCRIBE);
 
     private final Map<JsonElement, String> names = new HashMap<>();
     private final String prefix;
@@ -65,7 +76,7 @@ final class Normalizer {
                             .removeIf(entry ->
                                     entry.isJsonObject() && !entry.toString().contains(prefix)));
         }
-        if (request.api() == ApiKeys.CONSUMER_GROUP_HEARTBEAT || request.api() == ApiKeys.CONSUMER_GROUP_DESCRIBE) {
+        if (ASSIGNMENTS.contains(request.api())) {
             // An assignor promises how many partitions a member gets, but not which.
             Trees.owners(copy, "partitions")
                     .toList()

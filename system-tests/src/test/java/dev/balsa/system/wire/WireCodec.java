@@ -22,7 +22,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 
-/** Converts between JSON and the schemas of Kafka's protocol. Bytes are in hexadecimal, and errors are names. */
+/** Converts between JSON and the schemas of Kafka's protocol. Bytes are in hexadecimal, errors are names, and fetched records are offsets. */
 final class WireCodec {
     static final String ERROR = "error_code";
     private static final String TAGS = "_tagged_fields";
@@ -89,6 +89,10 @@ final class WireCodec {
                         .map(WireCodec::decode)
                         .collect(JsonArray::new, JsonArray::add, JsonArray::addAll);
             case ByteBuffer bytes -> new JsonPrimitive(HexFormat.of().formatHex(Utils.toArray(bytes)));
+            case MemoryRecords records ->
+                decode(Utils.toList(records.records()).stream()
+                        .map(record -> record.offset())
+                        .toArray());
             case Number number -> new JsonPrimitive(number);
             default -> new JsonPrimitive(value.toString());
         };
@@ -100,7 +104,7 @@ final class WireCodec {
             Object value = struct.get(field);
             if (value instanceof Map<?, ?> tags) {
                 tags.forEach((tag, content) -> object.add("tag_" + tag, decode(content)));
-            } else if (field.def.name.endsWith(ERROR)) {
+            } else if (field.def.name.endsWith(ERROR) && !field.def.name.startsWith("acknowledge")) {
                 object.addProperty(ERROR, Errors.forCode((Short) value).name());
             } else {
                 object.add(field.def.name, decode(value));

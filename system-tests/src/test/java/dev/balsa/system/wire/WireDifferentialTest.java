@@ -20,7 +20,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Compares the responses of Balsa and of a Kafka broker. System properties: {@code kafka.classpath} names a file with
- * the broker's class path; {@code differential.first} and {@code differential.wire-seeds} select the seeds.
+ * the broker's class path; {@code differential.first} and {@code differential.wire-seeds} select the seeds, and the pattern {@code differential.sequences} the kinds of sequences.
  */
 @EnabledIfSystemProperty(named = "kafka.classpath", matches = ".+", disabledReason = "run system-tests/differential")
 class WireDifferentialTest {
@@ -31,6 +31,7 @@ class WireDifferentialTest {
     /** The seeds up to this one reach every version and every known difference. */
     private static final int COMPLETE_SEEDS = 200;
 
+    private static final String SELECTED = System.getProperty("differential.sequences", ".*");
     private static final int THREADS = 8;
 
     private static final List<String> COMMON_OPTIONS = List.of(
@@ -45,8 +46,14 @@ class WireDifferentialTest {
             "transaction.state.log.min.isr=1",
             "controller.quorum.append.linger.ms=0",
             "group.coordinator.append.linger.ms=0",
+            "share.coordinator.append.linger.ms=0",
+            "share.coordinator.state.topic.num.partitions=1",
+            "share.coordinator.state.topic.replication.factor=1",
+            "share.coordinator.state.topic.min.isr=1",
             // Otherwise it depends on timing whether a heartbeat gets the new assignment.
             "group.consumer.assignment.interval.ms=0",
+            "group.share.assignment.interval.ms=0",
+            "group.share.assignor.offload.enable=false",
             "group.consumer.assignor.offload.enable=false");
 
     private static final List<String> JVM_OPTIONS =
@@ -70,7 +77,9 @@ class WireDifferentialTest {
             "consumer",
             pair -> new ConsumerSequence(pair).run(),
             "transactions",
-            pair -> new TransactionSequence(pair).run()));
+            pair -> new TransactionSequence(pair).run(),
+            "workers",
+            pair -> new ShareSequence(pair).run()));
 
     private final Findings findings = new Findings();
     private final AtomicLong nextSeed = new AtomicLong(FIRST_SEED);
@@ -104,7 +113,7 @@ class WireDifferentialTest {
         }
         System.out.println("Sequences that no difference has ended: " + completed);
         findings.assertNoneUnknown(WORK.resolve("differences.txt"));
-        if (FIRST_SEED == 1 && SEEDS >= COMPLETE_SEEDS) {
+        if (FIRST_SEED == 1 && SEEDS >= COMPLETE_SEEDS && completed.size() == SEQUENCES.size()) {
             findings.assertComplete();
         }
     }
@@ -133,7 +142,9 @@ class WireDifferentialTest {
                 try (Side kafka = new Side(kafkaAddress, prefix, marker);
                         Side balsa = new Side(balsaAddress, prefix, marker)) {
                     Pair pair = new Pair(kafka, balsa, prefix, random.split(), findings);
-                    completed.merge(sequence.getKey(), pair.run(sequence.getValue()) ? 1 : 0, Integer::sum);
+                    if (sequence.getKey().matches(SELECTED)) {
+                        completed.merge(sequence.getKey(), pair.run(sequence.getValue()) ? 1 : 0, Integer::sum);
+                    }
                 }
             }
         }

@@ -92,7 +92,7 @@ public final class GroupErrors {
                 "there is no group " + TopicName.quoted(group) + "; a group is created by its first member or commit");
     }
 
-    static FailureException notEmpty(Group group) {
+    public static FailureException notEmpty(Group group) {
         return failure(
                 ErrorReason.GROUP_NOT_EMPTY,
                 "group " + TopicName.quoted(group.name()) + " has "
