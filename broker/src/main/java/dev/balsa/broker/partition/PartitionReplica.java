@@ -34,6 +34,8 @@ import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.partition.producerstate.SavedQueues;
 import dev.balsa.broker.partition.queue.PartitionQueues;
+import dev.balsa.broker.partition.queue.QueueHost;
+import dev.balsa.broker.partition.queue.QueuePath;
 import dev.balsa.broker.partition.retention.ControlPath;
 import dev.balsa.broker.partition.retention.RecordDeletion;
 import dev.balsa.broker.partition.tiering.ReplicaTiering;
@@ -92,6 +94,7 @@ public final class PartitionReplica implements TransactionParticipant {
     private final ProducerStateSaver saver;
     private final ReassignmentDriver reassignment;
     private final ControlPath control;
+    private final QueuePath queues;
     private final RecordDeletion deletion;
     private final LogRetention retention;
     private final SegmentPin pin;
@@ -151,6 +154,17 @@ public final class PartitionReplica implements TransactionParticipant {
         this.reassignment =
                 new ReassignmentDriver(group, dependencies.targetAssignments().apply(group.id()));
         this.control = new ControlPath(group, leadership);
+        this.queues = new QueuePath(new QueueHost(
+                group,
+                descriptor.topicId(),
+                partition,
+                leadership,
+                reads,
+                producers::queues,
+                dependencies.clock(),
+                dependencies.coldReads().general(),
+                dependencies.retention(),
+                dependencies.queues()));
         this.deletion = new RecordDeletion(reads, control);
         this.tiering = new ReplicaTiering(
                 new TieredReplica(
@@ -190,7 +204,7 @@ public final class PartitionReplica implements TransactionParticipant {
     }
 
     public PartitionQueues queues() {
-        throw new UnsupportedOperationException();
+        return queues;
     }
 
     public ReplicaRecovery recovery() {
@@ -478,6 +492,7 @@ public final class PartitionReplica implements TransactionParticipant {
 
     private void publish() {
         compaction.update();
+        queues.onStateChanged();
         publishOpenTransactions();
         appliedIndex = producers.appliedIndex();
         updateAbortedMemory();
@@ -517,6 +532,8 @@ public final class PartitionReplica implements TransactionParticipant {
          * which all of them were due, which more frequent ticks can put off forever.
          */
         private static final long SETTLE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_100);
+        /** The interval between the ticks of an idle group that is awake. */
+        private static final long IDLE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
         @Override
         public void onRoleChanged(RaftStatus status) {
@@ -554,7 +571,9 @@ public final class PartitionReplica implements TransactionParticipant {
 
         @Override
         public void onRejected(long token, RejectReason reason) {
-            if (ControlPath.owns(token)) {
+            if (token == QueuePath.TOKEN) {
+                queues.onRejected(reason);
+            } else if (ControlPath.owns(token)) {
                 control.onRejected(token, reason);
             } else {
                 produces.onRejected(token, reason);
@@ -573,6 +592,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 reads.onCommitted(entry);
                 produces.onCommitted(entry);
                 control.onCommitted(entry);
+                queues.onCommitted(entry);
                 if (entry.kind() == EntryKind.CONFIGURATION) {
                     compaction.onMembersChanged();
                     isMember = group.status().configuration().isMember(self);
@@ -617,6 +637,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 control.append(EntryKind.NOOP, new byte[0]);
             }
             reads.tick(nowNanos);
+            queues.tick();
             if (!leadership.isHalted()) {
                 saver.tick(nowNanos, settings);
                 reassignment.tick(nowNanos);
@@ -628,7 +649,7 @@ public final class PartitionReplica implements TransactionParticipant {
 
         @Override
         public boolean hasWaitingClients() {
-            return !reads.isIdle();
+            return !reads.isIdle() || queues.hasWaitingClients();
         }
 
         @Override
@@ -650,7 +671,11 @@ public final class PartitionReplica implements TransactionParticipant {
             // The cleaner makes segments and aborted ranges obsolete without an event.
             boolean isPolled =
                     saver.hasUnsavedChanges() || producers.compaction().isCompacted();
-            return new NextTick(Math.min(readNanos, pollNanos), reads.isIdle(), isPolled);
+            long queueNanos = queues.sleepNanos();
+            return new NextTick(
+                    Math.min(Math.min(readNanos, queueNanos), pollNanos),
+                    reads.isIdle() && queueNanos > IDLE_TICK_NANOS,
+                    isPolled);
         }
 
         @Override
@@ -671,6 +696,7 @@ public final class PartitionReplica implements TransactionParticipant {
         private void endLeadership() {
             produces.onLeadershipLost();
             control.onLeadershipLost();
+            queues.onLeadershipLost();
             tiering.onLeadershipLost();
             reads.onLeadershipLost();
         }

@@ -70,6 +70,15 @@ public final class RecordCursor {
         return lengthBytes;
     }
 
+    ByteBuffer records() {
+        return records;
+    }
+
+    /** The position in {@link #records} after the current record. */
+    int end() {
+        return end;
+    }
+
     public long offset() {
         return baseOffset + offsetDelta;
     }

@@ -26,6 +26,7 @@ import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.SnapshotMetadata;
 import dev.balsa.raft.runtime.MonotonicClock;
 import dev.balsa.raft.runtime.RaftGroup;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -120,7 +121,8 @@ public final class ReadPath {
         return Math.max(startOffset(), producers.transactions().stableOffset(highWatermark));
     }
 
-    private long endOffset(Isolation isolation) {
+    /** The offset at which reads stop. */
+    public long endOffset(Isolation isolation) {
         return isolation == Isolation.READ_COMMITTED ? lastStableOffset() : highWatermark;
     }
 
@@ -158,6 +160,34 @@ public final class ReadPath {
         double fraction = (double) (offset - extent.baseOffset()) / (extent.nextOffset() - extent.baseOffset());
         return OptionalLong.of(extent.firstAppendTimeMs()
                 + (long) (fraction * (double) (extent.lastAppendTimeMs() - extent.firstAppendTimeMs())));
+    }
+
+    /** Reports when the first record from an offset on was appended; empty if there is none or it cannot be read. */
+    public void appendTimeMs(long offset, Consumer<OptionalLong> found) {
+        long index = recent.indexOf(offset);
+        List<Entry> cached = index < 0 ? List.of() : group.inMemory(index, index, 1);
+        if (!cached.isEmpty()) {
+            found.accept(OptionalLong.of(EntryFrame.appendTimeMs(cached.getFirst())));
+        } else if (offset >= highWatermark || isRemote(offset)) {
+            found.accept(remoteAppendTimeMs(offset));
+        } else {
+            inBackground(
+                    () -> storedAppendTimeMs(offset),
+                    found,
+                    _ -> found.accept(OptionalLong.empty()),
+                    _ -> found.accept(OptionalLong.empty()));
+        }
+    }
+
+    private OptionalLong storedAppendTimeMs(long offset) throws IOException {
+        try (StoredEntries entries = log.readFromOffset(offset, 1)) {
+            long compactedOffset = log.compacted().endOffset();
+            return entries.list().isEmpty() && offset < compactedOffset
+                    ? storedAppendTimeMs(compactedOffset)
+                    : entries.list().stream()
+                            .mapToLong(entry -> entry.header().appendTimeMs())
+                            .findFirst();
+        }
     }
 
     /** Describes a missing or corrupt object that a read has met, or returns an empty string. Thread-safe. */

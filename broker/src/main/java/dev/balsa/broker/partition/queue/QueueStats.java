@@ -25,4 +25,25 @@ public record QueueStats(
         long expired,
         long redelivered,
         long lostDeadLetters,
-        String problem) {}
+        String problem) {
+    QueueStats withOldestAgeMs(long ageMs) {
+        return new QueueStats(
+                queueId,
+                startOffset,
+                endOffset,
+                leaderEpoch,
+                backlog,
+                locked,
+                delayed,
+                blocked,
+                deadLettering,
+                ageMs,
+                accepted,
+                deadLettered,
+                dropped,
+                expired,
+                redelivered,
+                lostDeadLetters,
+                problem);
+    }
+}

@@ -21,6 +21,14 @@ public record ShareAck(long firstOffset, long lastOffset, long acquisitionId, Ty
         RENEW
     }
 
+    boolean continues(ShareAck previous) {
+        return firstOffset == previous.lastOffset + 1
+                && acquisitionId == previous.acquisitionId
+                && type == previous.type
+                && delayMs == previous.delayMs
+                && reason.equals(previous.reason);
+    }
+
     public static ShareAck byHolder(long firstOffset, long lastOffset, Type type) {
         return new ShareAck(firstOffset, lastOffset, BY_HOLDER, type, BACKOFF, "");
     }

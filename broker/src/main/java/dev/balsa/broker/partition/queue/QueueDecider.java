@@ -1,0 +1,261 @@
+package dev.balsa.broker.partition.queue;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.partition.queuestate.QueueChange;
+import dev.balsa.broker.partition.queuestate.QueueState;
+import dev.balsa.broker.partition.queuestate.RecordOutcome;
+import dev.balsa.broker.partition.queuestate.RecordRange;
+import dev.balsa.broker.partition.queuestate.RecordStatus;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.common.record.IndexedBatch;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Decides what acknowledgements, time and deletions do to a queue's records. Does no I/O. */
+final class QueueDecider {
+    private static final RecordRange.Available AVAILABLE = new RecordRange.Available(null);
+    private static final long MAX_DELAY_MS = TimeUnit.DAYS.toMillis(7);
+    /** Covers the difference between two leaders' readings of the cluster time. */
+    private static final long CLOCK_MARGIN_MS = 5_000;
+
+    private static final int CAUSE_BYTES = 1_024;
+    private static final int SHORT_CAUSE_BYTES = 64;
+    /** Further causes are short, which bounds the saved state. */
+    private static final int MAX_CAUSE_CHARS = 128 << 10;
+
+    private final WorkingState working;
+    private final QueueState state;
+    private final QueueClock clock;
+    private long lastAcquisitionId;
+
+    QueueDecider(WorkingState working, QueueClock clock, int term) {
+        this.working = working;
+        this.state = working.state();
+        this.clock = clock;
+        // The time and the term also avoid the ids that a restore or a forced recovery has forgotten.
+        long timeMs = Math.clamp(clock.clusterTime().stampMs(), 0, 1L << 43);
+        this.lastAcquisitionId = Math.max(state.lastAcquisitionId(), timeMs << 14) + ((long) term << 20);
+    }
+
+    /** Restarts the timers of the previous leader. */
+    void takeOver(long logEndOffset) {
+        if (state.nextOffset() > logEndOffset) {
+            working.change(new QueueChange.Truncate(logEndOffset));
+        }
+        long reachedMs = clock.clusterTime().reachedMs();
+        for (RecordRange range : state.ranges()) {
+            if (range.phase() instanceof RecordRange.Delay(long dueMs, long delayMs)) {
+                working.schedule(range, clock.inMs(Math.clamp(dueMs - reachedMs + CLOCK_MARGIN_MS, 0, delayMs)));
+            } else if (range.phase() instanceof RecordRange.Lock lock) {
+                // A Kafka client discards its acknowledgements along with its share session.
+                boolean isOrphaned = lock.holder() != 0 && !working.policy().isKeyOrdered();
+                working.schedule(range, isOrphaned ? 0 : lockDeadline());
+            }
+        }
+    }
+
+    private long lockDeadline() {
+        return clock.inMs(working.policy().lockMs());
+    }
+
+    private static long hash(String holder) {
+        byte[] bytes = holder.getBytes(StandardCharsets.UTF_8);
+        return holder.isEmpty() ? 0 : IndexedBatch.hash(bytes, 0, bytes.length);
+    }
+
+    RecordRange.Lock newLock(String holder) {
+        return new RecordRange.Lock(++lastAcquisitionId, hash(holder));
+    }
+
+    AcquiredRange acquire(RecordRange range, RecordRange.Lock lock) {
+        int count = Math.min(range.deliveryCount(), Integer.MAX_VALUE - 2) + 1;
+        working.put(range.in(lock).withDeliveryCount(count).until(lockDeadline()));
+        return new AcquiredRange(range.firstOffset(), range.endOffset() - 1, count, lock.acquisitionId());
+    }
+
+    /** Starts the locks again, so that a slow commit does not shorten them. */
+    void onDelivered(List<AcquiredRange> acquired) {
+        long deadlineNanos = lockDeadline();
+        forEachHeld(acquired, range -> working.schedule(range, deadlineNanos));
+    }
+
+    void undo(List<AcquiredRange> acquired) {
+        forEachHeld(acquired, range -> working.put(range.in(AVAILABLE).withDeliveryCount(range.deliveryCount() - 1)));
+    }
+
+    private void forEachHeld(List<AcquiredRange> acquired, Consumer<RecordRange> action) {
+        for (AcquiredRange part : acquired) {
+            for (RecordRange range : state.between(part.firstOffset(), part.lastOffset() + 1)) {
+                if (range.phase() instanceof RecordRange.Lock lock && lock.acquisitionId() == part.acquisitionId()) {
+                    action.accept(range);
+                }
+            }
+        }
+    }
+
+    /** Returns the failures by position. */
+    Map<Integer, Failure> acknowledge(String holder, List<ShareAck> acks) {
+        Map<Integer, Failure> failures = new TreeMap<>();
+        long holderHash = hash(holder);
+        for (int from = 0, to = 1; from < acks.size(); from = to++) {
+            // Receipts name single records. Joining them keeps the entry small.
+            while (to < acks.size() && acks.get(to).continues(acks.get(to - 1))) {
+                to++;
+            }
+            if (to - from == 1
+                    || acknowledge(holderHash, acks.get(from), acks.get(to - 1).lastOffset() + 1) != null) {
+                for (int i = from; i < to; i++) {
+                    Failure failure =
+                            acknowledge(holderHash, acks.get(i), acks.get(i).lastOffset() + 1);
+                    if (failure != null) {
+                        failures.put(i, failure);
+                    }
+                }
+            }
+        }
+        return failures;
+    }
+
+    private @Nullable Failure acknowledge(long holder, ShareAck ack, long endOffset) {
+        List<RecordRange> ranges = state.between(ack.firstOffset(), endOffset);
+        QueueChange.Remember memory =
+                new QueueChange.Remember(ack.firstOffset(), endOffset, ack.acquisitionId(), code(ack.type()));
+        boolean isRemembered = ack.acquisitionId() != ShareAck.BY_HOLDER && ack.type() != ShareAck.Type.RENEW;
+        long offset = ack.firstOffset();
+        for (RecordRange range : ranges) {
+            if (range.firstOffset() == offset && holds(holder, ack, range)) {
+                offset = range.endOffset();
+            }
+        }
+        if (ranges.isEmpty() || offset < endOffset) {
+            return isRemembered && state.remembers(memory) ? null : stale(offset);
+        }
+        for (RecordRange range : ranges) {
+            switch (ack.type()) {
+                case ACCEPT -> working.finish(range, RecordOutcome.ACCEPTED);
+                case RELEASE -> release(range, ack);
+                case REJECT -> deadLetter(range, ack.reason().isEmpty() ? "rejected by the consumer" : ack.reason());
+                case RENEW -> working.schedule(range, lockDeadline());
+            }
+        }
+        if (isRemembered) {
+            working.change(memory);
+        }
+        return null;
+    }
+
+    private static int code(ShareAck.Type type) {
+        return switch (type) {
+            case ACCEPT -> 1;
+            case RELEASE -> 2;
+            case REJECT -> 3;
+            case RENEW -> 4;
+        };
+    }
+
+    private static boolean holds(long holder, ShareAck ack, RecordRange range) {
+        RecordRange.Lock lock = range.lastLock();
+        if (lock == null || (ack.type() == ShareAck.Type.RENEW && range.status() != RecordStatus.ACQUIRED)) {
+            return false;
+        }
+        return ack.acquisitionId() == ShareAck.BY_HOLDER
+                ? holder != 0 && lock.holder() == holder
+                : lock.acquisitionId() == ack.acquisitionId();
+    }
+
+    private Failure stale(long offset) {
+        RecordRange range = state.ceiling(offset);
+        String found;
+        if (range == null || range.firstOffset() > offset) {
+            found = offset < state.nextOffset() ? "finished" : "available";
+        } else {
+            found = range.status() == RecordStatus.ACQUIRED
+                    ? "redelivered"
+                    : range.status().name().toLowerCase(Locale.ROOT);
+        }
+        return Failure.of(
+                        ErrorReason.STALE_RECEIPT,
+                        "this delivery no longer holds the record at offset " + offset + ", which is "
+                                + found.replace('_', '-')
+                                + "; if its lock expired, renew locks sooner or raise share.record.lock.duration.ms")
+                .with("state", found);
+    }
+
+    private void release(RecordRange range, ShareAck ack) {
+        long delayMs = Math.min(
+                MAX_DELAY_MS, ack.delayMs() < 0 ? working.policy().backoffAfter(range.deliveryCount()) : ack.delayMs());
+        retry(
+                delayMs == 0
+                        ? range.in(AVAILABLE)
+                        : range.in(new RecordRange.Delay(clock.clusterTime().stampMs() + delayMs, delayMs))
+                                .until(clock.inMs(delayMs)),
+                ack.reason());
+    }
+
+    private void retry(RecordRange next, String reason) {
+        if (next.deliveryCount() < working.policy().deliveryLimit()) {
+            working.put(next);
+        } else {
+            deadLetter(next, reason.isEmpty() ? "reached share.delivery.count.limit" : reason);
+        }
+    }
+
+    private void deadLetter(RecordRange range, String cause) {
+        ByteBuffer cut = ByteBuffer.allocate(state.causeChars() < MAX_CAUSE_CHARS ? CAUSE_BYTES : SHORT_CAUSE_BYTES);
+        // The encoder stops before the first character that does not fit.
+        StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(cause), cut, true);
+        working.put(range.in(
+                new RecordRange.DeadLettering(new String(cut.array(), 0, cut.position(), StandardCharsets.UTF_8))));
+    }
+
+    void releaseHolder(String holder) {
+        long holderHash = hash(holder);
+        for (RecordRange range : state.ranges()) {
+            if (holderHash != 0 && range.phase() instanceof RecordRange.Lock lock && lock.holder() == holderHash) {
+                endTimer(range);
+            }
+        }
+    }
+
+    /** Ends the locks and delays that are due. */
+    void endTimers() {
+        long nowNanos = clock.nanos();
+        for (RecordRange range = working.firstTimed();
+                range != null && range.deadlineNanos() <= nowNanos;
+                range = working.firstTimed()) {
+            endTimer(range);
+        }
+    }
+
+    private void endTimer(RecordRange range) {
+        if (range.phase() instanceof RecordRange.Lock lock) {
+            retry(range.in(new RecordRange.Available(lock)), "");
+        } else {
+            working.put(range.in(AVAILABLE));
+        }
+    }
+
+    /** Finishes deleted records, except those that a consumer or the dead-letter path has yet to settle. */
+    void expireBefore(long logStartOffset) {
+        for (RecordRange range : state.between(0, logStartOffset)) {
+            if (expiresAtOnce(range)) {
+                working.finish(range, RecordOutcome.EXPIRED);
+            }
+        }
+        if (state.nextOffset() < logStartOffset) {
+            working.change(new QueueChange.Finish(state.nextOffset(), logStartOffset, RecordOutcome.EXPIRED));
+        }
+    }
+
+    static boolean expiresAtOnce(RecordRange range) {
+        return range.status() == RecordStatus.AVAILABLE || range.status() == RecordStatus.DELAYED;
+    }
+}
