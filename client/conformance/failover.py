@@ -11,6 +11,8 @@ import grpc
 from balsa import Admin, TopicPartition, partition_for_key
 from balsa.v1 import fetch_pb2
 from harness import equal, record, text, until
+from queues import holding_locks
+from suite import Context
 
 TOPIC = GROUP = "failover"
 PARTITIONS = 6
@@ -198,7 +200,9 @@ class Failover:
 
 
 def test_mixed_group_survives_leader_kills(cluster, writers, readers):
-    with Admin(**cluster.python_options()) as admin:
+    with Admin(**cluster.python_options()) as admin, contextlib.ExitStack() as stack:
+        for driver in writers:
+            stack.enter_context(holding_locks(stack.enter_context(Context(cluster, driver, None))))
         Failover(cluster, admin).run(writers, readers)
 
 

@@ -155,7 +155,7 @@ class Driver:
     def create(self, kind, **options):
         name = f"{kind}-{next(self._ids)}"
         self.execute(kind, id=name, **{field: value for field, value in options.items() if value is not None})
-        return {"admin": Client, "producer": Producer, "consumer": Consumer}[kind](self, name)
+        return {"admin": Client, "queue": Client, "producer": Producer, "consumer": Consumer}[kind](self, name)
 
     @contextlib.contextmanager
     def frozen(self):

@@ -15,6 +15,7 @@ from pathlib import Path
 import asyncio_client
 import failover
 import python_client
+import queues
 import security
 import suite
 import transactions
@@ -46,7 +47,7 @@ def run_language(language, cluster, start_driver, pattern, stopping):
             test(context)
 
     results = []
-    modules = [suite, transactions] + ([security] if cluster.security else [])
+    modules = [suite, transactions, queues] + ([security] if cluster.security else [])
     modules += {"python": [python_client], "asyncio": [asyncio_client]}.get(language, [])
     for test in (test for module in modules for test in tests_of(module, pattern)):
         if language in getattr(test, "languages", LANGUAGES) and not stopping.is_set():

@@ -138,7 +138,7 @@ class Cluster:
             return call.result()
         except AttemptError as error:
             if error.retriable or error.reason == "TLS_HANDSHAKE_FAILED":
-                self._avoid(call.endpoint)
+                self.avoid(call.endpoint)
             raise
 
     def request(
@@ -196,7 +196,7 @@ class Cluster:
             if not foreign and not outdated:
                 self._store(requested, response)
         if foreign or outdated:
-            self._avoid(self._current)
+            self.avoid(self._current)
         if foreign and response.cluster_id:
             raise AttemptError(
                 "WRONG_CLUSTER",
@@ -230,7 +230,7 @@ class Cluster:
             for partition in () if topic is None else topic.partitions:
                 self._leaders[TopicPartition(name, partition.partition)] = partition.leader.endpoint
 
-    def _avoid(self, endpoint: str) -> None:
+    def avoid(self, endpoint: str) -> None:
         with self._lock:
             if endpoint == self._current:
                 index = self._endpoints.index(endpoint) if endpoint in self._endpoints else -1

@@ -15,6 +15,8 @@ export type ErrorReason =
   | 'NO_OFFSET'
   /** A warning: a stream reads ahead of the application, so automatic commits exclude its records. */
   | 'READ_AHEAD'
+  /** A warning: the handler of a queue has thrown `cause`, so its record is released. */
+  | 'HANDLER_FAILED'
   /** A call is not allowed with the producer's options or in its current state, and had no effect. */
   | 'ILLEGAL_STATE'
   /** The call's `signal` has aborted. `cause` holds the signal's reason. */

@@ -21,6 +21,13 @@ import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.producer.EndOffsetMismatchException;
 import dev.balsa.client.producer.ProducerRecord;
 import dev.balsa.client.producer.RecordMetadata;
+import dev.balsa.client.queue.Acknowledgement;
+import dev.balsa.client.queue.Delivery;
+import dev.balsa.client.queue.QueueConsumer;
+import dev.balsa.client.queue.QueueHandler;
+import dev.balsa.client.queue.QueueWorker;
+import dev.balsa.client.queue.RejectException;
+import dev.balsa.client.queue.RetryAfterException;
 import dev.balsa.client.serialization.ByteArrayDeserializer;
 import dev.balsa.client.serialization.ByteArraySerializer;
 import java.io.BufferedReader;
@@ -37,6 +44,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -86,6 +95,7 @@ public final class Driver {
                     case "admin" -> clients.put(id, new AdminClient(command));
                     case "producer" -> clients.put(id, new ProducerClient(command, clients));
                     case "consumer" -> clients.put(id, new ConsumerClient(command));
+                    case "queue" -> clients.put(id, new QueueClient(command));
                     case "close" -> clients.remove(id).execute(op, command);
                     default -> result = clients.get(id).execute(op, command);
                 }
@@ -287,17 +297,7 @@ public final class Driver {
         private Object poll(Duration timeout) {
             List<Object> records = new ArrayList<>();
             for (ConsumerRecord<byte[], byte[]> record : consumer.poll(timeout)) {
-                List<Object> headers = new ArrayList<>();
-                record.headers().forEach(header -> headers.add(Arrays.asList(header.key(), encode(header.value()))));
-                Map<String, Object> fields = new HashMap<>();
-                fields.put("topic", record.topic());
-                fields.put("partition", record.partition());
-                fields.put("offset", record.offset());
-                fields.put("key", encode(record.key()));
-                fields.put("value", encode(record.value()));
-                fields.put("headers", headers);
-                fields.put("timestamp", record.timestamp());
-                records.add(fields);
+                records.add(fields(record));
             }
             Object result = Map.of("records", records, "events", List.copyOf(events));
             events.clear();
@@ -325,6 +325,99 @@ public final class Driver {
         private void addEvent(String type, Collection<TopicPartition> partitions) {
             events.add(Map.of("type", type, "partitions", pairs(partitions)));
         }
+    }
+
+    private static final class QueueClient implements Client, QueueHandler {
+        private final QueueConsumer queue;
+        private final List<Object> started = new CopyOnWriteArrayList<>();
+        private final List<String> lost = new CopyOnWriteArrayList<>();
+        private final CountDownLatch unblocked = new CountDownLatch(1);
+        private QueueWorker worker;
+
+        QueueClient(JsonObject command) {
+            Map<String, Object> options = options(command);
+            options.put("auto.offset.reset", "earliest");
+            queue = new QueueConsumer(options, text(command, "topic"));
+        }
+
+        @Override
+        public Object execute(String op, JsonObject command) {
+            switch (op) {
+                case "receive" -> {
+                    Duration wait = Duration.ofMillis(number(command, "wait_ms"));
+                    return queue.receive(number(command, "max_records"), wait).stream()
+                            .map(QueueClient::delivered)
+                            .toList();
+                }
+                case "acknowledge" -> {
+                    List<Acknowledgement> all = command.getAsJsonArray("acknowledgements").asList().stream()
+                            .map(QueueClient::acknowledgement)
+                            .toList();
+                    return queue.acknowledge(all).stream()
+                            .map(error -> error.map(BalsaException::reason).orElse(null))
+                            .toList();
+                }
+                case "work" -> worker = queue.work(number(command, "concurrency"), this);
+                case "progress" -> {
+                    return Map.of("started", started, "lost", lost);
+                }
+                case "unblock" -> unblocked.countDown();
+                case "stop_worker" -> worker.stop();
+                case "await_worker" -> worker.await();
+                case "close" -> queue.close();
+                default -> throw new IllegalArgumentException("unknown op " + op);
+            }
+            return null;
+        }
+
+        @Override
+        public void handle(Delivery delivery) throws InterruptedException {
+            String value = new String(delivery.record().value(), StandardCharsets.UTF_8);
+            started.add(List.of(value, delivery.deliveryCount()));
+            switch (value) {
+                case "fail" -> throw new IllegalStateException("it failed");
+                case "reject" -> throw new RejectException("it is invalid");
+                case "retry" -> throw new RetryAfterException(Duration.ofHours(1), "it is early");
+                case "block" -> unblocked.await();
+                default -> {}
+            }
+        }
+
+        @Override
+        public void onLockLost(Delivery delivery, BalsaException cause) {
+            lost.add(cause.reason());
+        }
+
+        private static Object delivered(Delivery delivery) {
+            Map<String, Object> fields = fields(delivery.record());
+            fields.put("receipt", delivery.receipt());
+            fields.put("delivery_count", delivery.deliveryCount());
+            return fields;
+        }
+
+        private static Acknowledgement acknowledgement(JsonElement pair) {
+            String receipt = pair.getAsJsonArray().get(0).getAsString();
+            return switch (pair.getAsJsonArray().get(1).getAsString()) {
+                case "accept" -> Acknowledgement.accept(receipt);
+                case "release" -> Acknowledgement.release(receipt, "");
+                case "reject" -> Acknowledgement.reject(receipt, "");
+                default -> Acknowledgement.renew(receipt);
+            };
+        }
+    }
+
+    private static Map<String, Object> fields(ConsumerRecord<byte[], byte[]> record) {
+        List<Object> headers = new ArrayList<>();
+        record.headers().forEach(header -> headers.add(Arrays.asList(header.key(), encode(header.value()))));
+        Map<String, Object> fields = new HashMap<>();
+        fields.put("topic", record.topic());
+        fields.put("partition", record.partition());
+        fields.put("offset", record.offset());
+        fields.put("key", encode(record.key()));
+        fields.put("value", encode(record.value()));
+        fields.put("headers", headers);
+        fields.put("timestamp", record.timestamp());
+        return fields;
     }
 
     private static Map<String, Object> options(JsonObject command) {

@@ -2,9 +2,11 @@
 
 import asyncio
 import base64
+import contextlib
 import json
 import logging
 import sys
+import threading
 from concurrent.futures import Future
 from dataclasses import asdict, astuple
 
@@ -43,6 +45,18 @@ def encode(data):
 
 def headers(record):
     return [(name, decode(value)) for name, value in record.get("headers", ())]
+
+
+def consumed(record):
+    return {
+        "topic": record.topic,
+        "partition": record.partition,
+        "offset": record.offset,
+        "key": encode(record.key),
+        "value": encode(record.value),
+        "headers": [[name, encode(value)] for name, value in record.headers],
+        "timestamp": record.timestamp_ms,
+    }
 
 
 def seconds(options):
@@ -238,18 +252,7 @@ class ConsumerDriver:
         return await self.client.position(TopicPartition(topic, partition))
 
     async def poll(self, timeout_ms):
-        records = [
-            {
-                "topic": record.topic,
-                "partition": record.partition,
-                "offset": record.offset,
-                "key": encode(record.key),
-                "value": encode(record.value),
-                "headers": [[name, encode(value)] for name, value in record.headers],
-                "timestamp": record.timestamp_ms,
-            }
-            for record in await self.client.poll(timeout_ms / 1000)
-        ]
+        records = [consumed(record) for record in await self.client.poll(timeout_ms / 1000)]
         events, self.events = self.events, []
         return {"records": records, "events": events}
 
@@ -257,9 +260,60 @@ class ConsumerDriver:
         await self.client.commit()
 
 
+class QueueDriver:
+    def __init__(self, bootstrap, **options):
+        self.client = create("QueueConsumer", bootstrap, start="earliest", **options)
+        self.unblocked = asyncio.Event() if ASYNCIO else threading.Event()
+        self.started = []
+        self.lost = []
+
+    async def receive(self, max_records, wait_ms):
+        return [
+            consumed(each.record) | {"receipt": each.receipt, "delivery_count": each.delivery_count}
+            for each in await self.client.receive(max_records, wait_ms / 1000)
+        ]
+
+    async def acknowledge(self, acknowledgements):
+        errors = await self.client.acknowledge_all(balsa.Acknowledgement(*each) for each in acknowledgements)
+        return [error and error.reason for error in errors]
+
+    def handle(self, delivery):
+        value = delivery.record.value.decode()
+        self.started.append([value, delivery.delivery_count])
+        if value == "fail":
+            raise ValueError("it failed")
+        if value == "reject":
+            raise balsa.Reject("it is invalid")
+        if value == "retry":
+            raise balsa.RetryAfter(3600, "it is early")
+        return self.unblocked.wait() if value == "block" else None
+
+    async def work(self, concurrency):
+        async def handle(delivery):
+            if waiting := self.handle(delivery):
+                await waiting
+
+        handler = handle if ASYNCIO else self.handle
+        work = self.client.work(handler, concurrency, lambda _, error: self.lost.append(error.reason))
+        self.worker = asyncio.create_task(work) if ASYNCIO else await work
+
+    async def progress(self):
+        return {"started": list(self.started), "lost": list(self.lost)}
+
+    async def unblock(self):
+        self.unblocked.set()
+
+    async def stop_worker(self):
+        (self.worker.cancel if ASYNCIO else self.worker.stop)()
+
+    async def await_worker(self):
+        with contextlib.suppress(asyncio.CancelledError):
+            await (self.worker if ASYNCIO else asyncio.to_thread(self.worker.wait))
+
+
 async def main():
     logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
-    kinds = {"admin": AdminDriver, "producer": ProducerDriver, "consumer": ConsumerDriver}
+    kinds = {"admin": AdminDriver, "producer": ProducerDriver, "consumer": ConsumerDriver, "queue": QueueDriver}
     while line := await asyncio.to_thread(sys.stdin.readline):
         command = json.loads(line)
         op, name = command.pop("op"), command.pop("id")

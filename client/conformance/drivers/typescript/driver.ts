@@ -1,7 +1,16 @@
 // Translates the commands of the conformance suite into calls of the TypeScript client.
 import { createInterface } from 'node:readline';
-import { Admin, BalsaError, Consumer, EndOffsetMismatchError, Producer } from 'balsa-client';
-import type { Acl, ClientOptions, RebalanceListener, TopicPartition } from 'balsa-client';
+import {
+  Admin,
+  BalsaError,
+  Consumer,
+  EndOffsetMismatchError,
+  Producer,
+  QueueConsumer,
+  Reject,
+  RetryAfter,
+} from 'balsa-client';
+import type { Acl, ClientOptions, ConsumerRecord, Delivery, RebalanceListener, TopicPartition } from 'balsa-client';
 
 /** A command or a part of one. ../../README.md lists the fields. */
 type Json = Record<string, any>;
@@ -12,6 +21,7 @@ const consumers = new Map<
   string,
   { client: Consumer; listener: RebalanceListener; events: Json[]; commitsOnRevoke?: boolean }
 >();
+const queues = new Map<string, (command: Json) => Promise<unknown>>();
 
 const decode = (text: string | null) => (text === null ? null : Buffer.from(text, 'base64'));
 const encode = (bytes: Buffer | null) => bytes?.toString('base64') ?? null;
@@ -21,6 +31,12 @@ const content = ({ key, value, headers, timestamp }: Json) => ({
   key: decode(key),
   value: decode(value),
   headers: headers?.map(([key, value]: [string, string | null]) => ({ key, value: decode(value) })),
+});
+const consumed = (record: ConsumerRecord) => ({
+  ...record,
+  key: encode(record.key),
+  value: encode(record.value),
+  headers: record.headers.map(({ key, value }) => [key, encode(value)]),
 });
 const connection = (command: Json): ClientOptions => ({
   bootstrapServers: command.bootstrap,
@@ -83,10 +99,68 @@ function createConsumer(command: Json): void {
   consumers.set(command.id, { client, listener, events, commitsOnRevoke: command.commit_on_revoke });
 }
 
+function createQueue(options: Json): (command: Json) => Promise<unknown> {
+  const client = new QueueConsumer({
+    ...connection(options),
+    groupId: options.group,
+    topic: options.topic,
+    start: 'earliest',
+  });
+  const started: [string, number][] = [];
+  const lost: string[] = [];
+  const stop = new AbortController();
+  let unblock: () => void;
+  const unblocked = new Promise<void>((resolve) => (unblock = resolve));
+  let worker: Promise<void>;
+  async function handle({ record, deliveryCount }: Delivery): Promise<void> {
+    const value = String(record.value);
+    started.push([value, deliveryCount]);
+    if (value === 'fail') throw new Error('it failed');
+    if (value === 'reject') throw new Reject('it is invalid');
+    if (value === 'retry') throw new RetryAfter(3_600_000, 'it is early');
+    if (value === 'block') await unblocked;
+  }
+  return async (command) => {
+    switch (command.op) {
+      case 'receive':
+        return (await client.receive({ maxRecords: command.max_records, waitMs: command.wait_ms })).map(
+          ({ record, receipt, deliveryCount }) => ({ ...consumed(record), receipt, delivery_count: deliveryCount }),
+        );
+      case 'acknowledge': {
+        const acknowledgements = command.acknowledgements.map(([receipt, type]: string[]) => ({ receipt, type }));
+        return (await client.acknowledgeAll(acknowledgements)).map((error) => error?.reason);
+      }
+      case 'work':
+        worker = client.work(handle, {
+          concurrency: command.concurrency,
+          signal: stop.signal,
+          onLockLost: (_, error) => lost.push(error.reason),
+        });
+        // await_worker reports the error.
+        return void worker.catch(() => {});
+      case 'progress':
+        return { started, lost };
+      case 'unblock':
+        return unblock();
+      case 'stop_worker':
+        return stop.abort();
+      case 'await_worker':
+        return worker;
+      case 'close':
+        return client.close();
+      default:
+        throw new Error(`Unknown op ${command.op}`);
+    }
+  };
+}
+
 async function execute(command: Json): Promise<unknown> {
   const { id, topic } = command;
   const [admin, producer, consumer] = [admins.get(id)!, producers.get(id)!, consumers.get(id)!];
+  if (queues.has(id)) return queues.get(id)!(command);
   switch (command.op) {
+    case 'queue':
+      return void queues.set(id, createQueue(command));
     case 'admin':
       return void admins.set(id, new Admin(connection(command)));
     case 'create_topic':
@@ -202,12 +276,7 @@ async function execute(command: Json): Promise<unknown> {
     case 'position':
       return consumer.client.position(target(command));
     case 'poll': {
-      const records = (await consumer.client.poll(command.timeout_ms)).map((record) => ({
-        ...record,
-        key: encode(record.key),
-        value: encode(record.value),
-        headers: record.headers.map(({ key, value }) => [key, encode(value)]),
-      }));
+      const records = (await consumer.client.poll(command.timeout_ms)).map(consumed);
       return { records, events: consumer.events.splice(0) };
     }
     case 'commit':

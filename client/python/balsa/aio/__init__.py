@@ -3,5 +3,6 @@
 from ._admin import Admin
 from ._consumer import Consumer
 from ._producer import Producer
+from ._queue import QueueConsumer
 
-__all__ = ["Admin", "Consumer", "Producer"]
+__all__ = ["Admin", "Consumer", "Producer", "QueueConsumer"]

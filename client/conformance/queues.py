@@ -1,0 +1,152 @@
+"""Queues in every client. README.md describes the handler of the drivers' workers."""
+
+import contextlib
+
+from balsa._cluster import Cluster
+from balsa.v1 import config_pb2, queue_pb2
+from harness import PATIENCE, b64, equal, record, text, until
+from suite import fails_with, needs_single_address, numbers
+
+LOCK_MS = 3_000
+
+
+def call(t, request, response):
+    options = t.cluster.python_options(single_address=False)
+    with contextlib.closing(Cluster(**options)) as cluster:
+        return cluster.request(request, response, PATIENCE)
+
+
+def configure(t, options):
+    changes = [{"name": name, "operation": "OPERATION_SET", "value": str(value)} for name, value in options.items()]
+    request = config_pb2.AlterConfigsRequest(type="CONFIG_RESOURCE_TYPE_GROUP", name=t.name, changes=changes)
+    call(t, request, config_pb2.AlterConfigsResponse)
+
+
+def counts(t):
+    request = queue_pb2.DescribeQueueRequest(group=t.name, topic=t.name)
+    return call(t, request, queue_pb2.DescribeQueueResponse).queues[0].counts
+
+
+def queue_of(t, driver=None, **options):
+    return t.create("queue", driver, group=t.name, topic=t.name, **options)
+
+
+def receive(queue, count):
+    deliveries = []
+
+    def step():
+        deliveries.extend(queue.receive(max_records=count - len(deliveries), wait_ms=1_000))
+        return len(deliveries) == count
+
+    until(step, f"{count} records arrive")
+    return deliveries
+
+
+def await_handlers(queue, count):
+    until(lambda: len(queue.progress()["started"]) >= count, f"{count} handlers have started")
+
+
+def shut_down(queue):
+    queue.stop_worker()
+    queue.unblock()
+    queue.await_worker()
+    return queue.progress()
+
+
+def test_queue_answers_each_acknowledgement(t):
+    queue = queue_of(t)
+    with fails_with("UNKNOWN_TOPIC"):
+        receive(queue, 1)
+    queue.work(concurrency=1)
+    with fails_with("UNKNOWN_TOPIC"):
+        queue.await_worker()
+    written = record(t.topic(), None, "key", headers=[["trace", b64("1")], ["none", None]], timestamp=1234)
+    t.create("producer").write([written, record(t.name, "again"), record(t.name, "invalid")])
+    deliveries = receive(queue, 3)
+    equal({name: deliveries[0][name] for name in written}, written)
+    first, second, third = (each["receipt"] for each in deliveries)
+    sent = [[first, "renew"], ["nonsense", "accept"], [second, "release"], [third, "reject"]]
+    equal(queue.acknowledge(acknowledgements=sent), [None, "INVALID_RECEIPT", None, None])
+    (again,) = receive(queue, 1)
+    equal((again["offset"], again["delivery_count"]), (1, 2))
+    sent = [[first, "accept"], [second, "accept"], [again["receipt"], "accept"]]
+    equal(queue.acknowledge(acknowledgements=sent), [None, "STALE_RECEIPT", None])
+    equal(queue.receive(max_records=1, wait_ms=0), [])
+
+
+def test_queue_worker_acknowledges_the_outcome_of_its_handler(t):
+    dead = t.topic() + "-dead"
+    t.admin.create_topic(topic=dead, partitions=1)
+    configure(t, {"errors.deadletterqueue.topic.name": dead, "share.delivery.count.limit": 2})
+    values = ["fail", "reject", "retry", "block", *numbers(0, 200)]
+    t.fill(values)
+    queue = queue_of(t)
+    queue.work(concurrency=4)
+    await_handlers(queue, len(values) + 1)
+    progress = shut_down(queue)
+    equal((sorted(value for value, _ in progress["started"]), progress["lost"]), (sorted([*values, "fail"]), []))
+    found = counts(t)
+    equal((found.accepted, found.delayed, found.locked), (201, 1, 0))
+    letters = receive(t.create("queue", group=dead, topic=dead), 2)
+    causes = {text(each["value"]): text(dict(each["headers"])["__dlq.errors.message"]) for each in letters}
+    assert "it failed" in causes["fail"] and "it is invalid" in causes["reject"], causes
+
+
+def test_queue_worker_keeps_only_the_records_that_it_works_on(t):
+    t.topic()
+    configure(t, {"share.record.lock.duration.ms": LOCK_MS})
+    t.fill([*numbers(0, 40), "block", *numbers(41, 50)])
+    queue, other = queue_of(t), queue_of(t, t.other_driver)
+    queue.work(concurrency=1)
+    await_handlers(queue, 41)
+    rest = receive(other, 9)
+    equal(sorted(each["offset"] for each in rest), list(range(41, 50)))
+    other.acknowledge(acknowledgements=[[each["receipt"], "accept"] for each in rest])
+    queue.stop_worker()
+    equal(other.receive(max_records=1, wait_ms=LOCK_MS), [])
+    queue.unblock()
+    queue.await_worker()
+    equal((queue.progress()["lost"], counts(t).backlog), ([], 0))
+
+
+def test_queue_worker_reports_a_lost_lock_once(t):
+    t.topic()
+    configure(t, {"share.record.lock.duration.ms": 500})
+    t.fill(["block"])
+    queue = queue_of(t)
+    queue.work(concurrency=1)
+    await_handlers(queue, 1)
+    with t.driver.frozen():
+        receive(queue_of(t, t.other_driver), 1)
+    until(lambda: queue.progress()["lost"], "the worker reports the lock")
+    equal(shut_down(queue)["lost"], ["STALE_RECEIPT"])
+
+
+@needs_single_address
+def test_queue_worker_repeats_an_unanswered_acknowledgement(t):
+    t.topic()
+    t.fill(["block"])
+    forward, options = t.port_forward()
+    queue = queue_of(t, **options)
+    queue.work(concurrency=1)
+    await_handlers(queue, 1)
+    forward.drop_responses = True
+    queue.stop_worker()
+    queue.unblock()
+    until(lambda: counts(t).accepted == 1, "the record is accepted")
+    forward.recover()
+    queue.await_worker()
+    equal(queue.progress(), {"started": [["block", 1]], "lost": []})
+
+
+@contextlib.contextmanager
+def holding_locks(t):
+    """Checks that a worker keeps one record of each broker, whatever happens meanwhile."""
+    t.topic(3)
+    t.create("producer").write([record(t.name, "block", partition=partition) for partition in range(3)])
+    queue = queue_of(t)
+    queue.work(concurrency=3)
+    await_handlers(queue, 3)
+    yield
+    equal(shut_down(queue), {"started": [["block", 1]] * 3, "lost": []})
+    until(lambda: counts(t).accepted == 3, "the records are accepted")

@@ -1,0 +1,125 @@
+package dev.balsa.client.queue;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.balsa.client.BalsaException;
+import dev.balsa.client.ClientTimeoutException;
+import dev.balsa.proto.v1.AcknowledgeRequest;
+import dev.balsa.proto.v1.AcknowledgeResponse;
+import dev.balsa.proto.v1.AcknowledgeResult;
+import dev.balsa.proto.v1.AcknowledgeType;
+import dev.balsa.proto.v1.QueueServiceGrpc;
+import dev.balsa.proto.v1.ReceiveRequest;
+import dev.balsa.proto.v1.ReceiveResponse;
+import io.grpc.Server;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What the conformance suite does not reach. The broker "frozen" delivers records, but answers no acknowledgement. */
+@Timeout(60)
+class QueueWorkerTest {
+    private final String prefix = InProcessServerBuilder.generateName();
+    private final List<AcknowledgeType> acknowledged = new CopyOnWriteArrayList<>();
+    private final CountDownLatch started = new CountDownLatch(1);
+    private final List<Server> servers;
+    private final QueueConsumer queue = new QueueConsumer(
+            Map.of("bootstrap.servers", "frozen:1,healthy:1", "group.id", "workers", "request.timeout.ms", 200),
+            "jobs",
+            endpoint -> InProcessChannelBuilder.forName(prefix + endpoint)
+                    .directExecutor()
+                    .build());
+
+    QueueWorkerTest() throws IOException {
+        servers = List.of(serve("frozen:1"), serve("healthy:1"));
+    }
+
+    @AfterEach
+    void close() {
+        queue.close();
+        servers.forEach(Server::shutdownNow);
+    }
+
+    @Test
+    void acknowledgementGetsPastAFrozenBroker() {
+        queue.acknowledge(Acknowledgement.accept("r"));
+        assertEquals(List.of(AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT), acknowledged);
+    }
+
+    @Test
+    void closeWaitsForOutcomesToGetPastAFrozenBroker() throws InterruptedException {
+        CountDownLatch stopped = new CountDownLatch(1);
+        try (QueueWorker worker = queue.work(1, delivery -> {
+            started.countDown();
+            stopped.await();
+        })) {
+            started.await();
+            worker.stop();
+            stopped.countDown();
+        }
+        assertEquals(List.of(AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT), acknowledged);
+    }
+
+    @Test
+    void closeInterruptsHandlersAfterItsTimeout() throws InterruptedException {
+        CompletableFuture<Thread> thread = new CompletableFuture<>();
+        QueueWorker worker = queue.work(1, delivery -> {
+            thread.complete(Thread.currentThread());
+            new CountDownLatch(1).await();
+        });
+        Thread handler = thread.join();
+        assertThrows(ClientTimeoutException.class, () -> worker.close(Duration.ZERO));
+        handler.join();
+    }
+
+    @Test
+    void errorOfTheVirtualMachineStopsTheWorker() {
+        try (QueueWorker worker = queue.work(1, delivery -> {
+            throw new OutOfMemoryError("simulated");
+        })) {
+            assertInstanceOf(
+                    OutOfMemoryError.class,
+                    assertThrows(BalsaException.class, worker::await).getCause());
+        }
+    }
+
+    private Server serve(String endpoint) throws IOException {
+        var service = new QueueServiceGrpc.QueueServiceImplBase() {
+            @Override
+            public void receive(ReceiveRequest request, StreamObserver<ReceiveResponse> observer) {
+                ReceiveResponse.Builder response = ReceiveResponse.newBuilder().setLockMs(600_000);
+                response.addDeliveriesBuilder().setReceipt("r").setDeliveryCount(1);
+                observer.onNext(response.build());
+                observer.onCompleted();
+            }
+
+            @Override
+            public void acknowledge(AcknowledgeRequest request, StreamObserver<AcknowledgeResponse> observer) {
+                if (endpoint.startsWith("healthy")) {
+                    acknowledged.add(request.getAcknowledgements(0).getType());
+                    observer.onNext(AcknowledgeResponse.newBuilder()
+                            .addResults(AcknowledgeResult.getDefaultInstance())
+                            .build());
+                    observer.onCompleted();
+                }
+            }
+        };
+        return InProcessServerBuilder.forName(prefix + endpoint)
+                .directExecutor()
+                .addService(service)
+                .build()
+                .start();
+    }
+}
