@@ -25,6 +25,20 @@ tests:
         eval_time: 20m
         exp_samples: [{labels: '{alertname="BalsaConsumerLagGrowing",group="stuck"}', value: 1}]
 
+  - name: an old backlog fires, unless all of it waits for a retry
+    interval: 1m
+    input_series:
+      - {series: 'balsa_queue_oldest_age_seconds{job="j",group="stuck",topic="t"}', values: 1000+60x20}
+      - {series: 'balsa_queue_backlog_records{job="j",group="stuck",topic="t"}', values: 5x20}
+      - {series: 'balsa_queue_pending_records{job="j",group="stuck",topic="t",state="delayed"}', values: 0x20}
+      - {series: 'balsa_queue_oldest_age_seconds{job="j",group="retrying",topic="t"}', values: 1000+60x20}
+      - {series: 'balsa_queue_backlog_records{job="j",group="retrying",topic="t"}', values: 5x20}
+      - {series: 'balsa_queue_pending_records{job="j",group="retrying",topic="t",state="delayed"}', values: 5x20}
+    promql_expr_test:
+      - expr: count by (alertname, group) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="BalsaQueueBacklogOld",group="stuck"}', value: 1}]
+
   - name: elections fire if they go on, but not after one failover
     interval: 1m
     input_series:

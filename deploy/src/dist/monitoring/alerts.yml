@@ -244,6 +244,33 @@ groups:
           summary: 'Group {{ $labels.group }} is {{ $value | humanize }} records behind on {{ $labels.topic }} and not catching up.'
           description: 'Run `balsa group lag`. Restart or add consumers, or delete the group if it is abandoned.'
 
+      - alert: BalsaQueueBacklogOld
+        # Records that only wait for their own retry, or for that of their key, are not late.
+        expr: |
+          max by (job, group, topic) (balsa_queue_oldest_age_seconds) > 900
+          and sum by (job, group, topic) (balsa_queue_backlog_records)
+            > sum by (job, group, topic) (balsa_queue_pending_records{state=~"delayed|blocked"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Group {{ $labels.group }} has left a record of {{ $labels.topic }} unfinished for {{ $value | humanizeDuration }}.'
+          description: 'Run `balsa queue describe`. Restart or add workers, or delete the queue if it is abandoned.'
+
+      - alert: BalsaQueueStalled
+        expr: sum by (job) (balsa_queue_stalled_partitions) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} partitions of queues in {{ $labels.job }} cannot deliver or dead-letter records.'
+          description: '`balsa cluster health` names the queue, the cause and a remedy.'
+
+      - alert: BalsaQueueLosesRecords
+        expr: sum by (job, group, topic, outcome) (increase(balsa_queue_records_total{outcome=~"dropped|expired"}[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'Records of {{ $labels.topic }} were {{ $labels.outcome }} before group {{ $labels.group }} accepted them.'
+          description: 'If dropped, give the group a dead-letter topic. If expired, lengthen the retention, and run `balsa queue describe`.'
+
       - alert: BalsaTransactionOpenTooLong
         expr: balsa_transaction_oldest_open_seconds > 300
         for: 1m

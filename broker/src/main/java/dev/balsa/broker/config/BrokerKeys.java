@@ -87,7 +87,7 @@ public final class BrokerKeys {
             ConfigType.number(0, 20_000),
             "500",
             "Number of consumer lag time series, one per group and topic, largest lag first. The others are summed"
-                    + " under the group __other.");
+                    + " under the group __other. Also the number of queues with their own time series.");
     public static final ConfigKey<List<String>> QUORUM_VOTERS = key(
             "controller.quorum.voters",
             ConfigType.list(ConfigType.text(300)),

@@ -29,6 +29,7 @@ final class ReportMessages {
                 .setRepairedRanges(report.disk().repairedRanges())
                 .addAllUnreachablePeers(report.unreachablePeers())
                 .addAllDivergences(report.divergences())
+                .setQueueProblem(report.queueProblem())
                 .addAllCompactionFailures(report.compactionFailures())
                 .setClockSkewMs(report.expiry().clock().skewMs())
                 .setClockJumpMs(report.expiry().clock().jumpMs())
@@ -120,6 +121,7 @@ final class ReportMessages {
                         wire.getStoreCorruptObject(),
                         wire.getBackupOverdue(),
                         wire.getCollectorFailure()),
+                wire.getQueueProblem(),
                 replicas);
     }
 

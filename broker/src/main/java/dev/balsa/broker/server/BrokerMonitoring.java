@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.admin.ActivityHistory;
+import dev.balsa.broker.cluster.health.QueueSampler;
 import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.http.BrokerAccess;
@@ -14,6 +15,7 @@ import dev.balsa.broker.http.metrics.GroupMetrics;
 import dev.balsa.broker.http.metrics.MetricSource;
 import dev.balsa.broker.http.metrics.ObjectStoreMetrics;
 import dev.balsa.broker.http.metrics.PartitionMetrics;
+import dev.balsa.broker.http.metrics.QueueMetrics;
 import dev.balsa.broker.http.metrics.RequestMetrics;
 import dev.balsa.broker.http.metrics.StorageMetrics;
 import dev.balsa.broker.http.metrics.TransactionMetrics;
@@ -90,6 +92,12 @@ final class BrokerMonitoring {
                 context.clock());
         var _ = timer.scheduleAtFixedRate(
                 sampler::sample, ActivityHistory.INTERVAL_MS, ActivityHistory.INTERVAL_MS, TimeUnit.MILLISECONDS);
+        var queues = new QueueMetrics(
+                metadata,
+                new QueueSampler(metadata, machines.replicas)::sample,
+                timer,
+                config.get(BrokerKeys.METRICS_MAX_GROUPS));
+        var _ = timer.scheduleWithFixedDelay(queues::poll, 0, QueueMetrics.POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
         sources = List.of(
                 watchdog,
                 requests,
@@ -115,7 +123,8 @@ final class BrokerMonitoring {
                         control.leaders,
                         control.session::isAlive),
                 new TransactionMetrics(machines.transactions, context.wallClock()),
-                groups);
+                groups,
+                queues);
     }
 
     private static List<Probe> eventLoopProbes(BrokerContext context, MultiRaftHost host) {

@@ -25,6 +25,7 @@ import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionDependencies;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.limit.Limit;
 import dev.balsa.broker.limit.LimitUsage;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataPublisher;
@@ -91,6 +92,7 @@ final class StateMachines {
     private final ReplicaLifecycle lifecycle;
     private final PartitionBudgets budgets;
     private final UploadQueue uploads;
+    private final QueueMemory queueMemory;
     private final BrokerCapacity capacity;
 
     /** Replicas start before the connections to other brokers exist. Until then markers fail, and are retried. */
@@ -123,6 +125,7 @@ final class StateMachines {
         capacity = settings.capacity(heapBytes);
         budgets = settings.partitionBudgets(heapBytes, diskBytes);
         uploads = new UploadQueue(context.objects(), heapBytes);
+        queueMemory = new QueueMemory(heapBytes);
         replicas = new Replicas(replication.host, partitionDependencies(replication), budgets);
         producerExpiry = new ProducerExpiry(
                 replicas::producerStates,
@@ -184,6 +187,8 @@ final class StateMachines {
         List<LimitUsage> limits = new ArrayList<>(budgets.producers().limits());
         limits.add(budgets.aborted().limit());
         limits.add(uploads.limit());
+        limits.add(new LimitUsage(
+                Limit.QUEUE_MEMORY, queueMemory.stateBytes(), queueMemory.maxStateBytes(), /* rejections= */ 0));
         limits.addAll(coordinators.limits(settings.groupTopicPartitions()));
         limits.addAll(transactions.limits(settings.transactionTopicPartitions()));
         // The metadata log is no partition replica.
@@ -226,7 +231,7 @@ final class StateMachines {
                 new QueueDependencies(
                         new MetadataQueuePolicies(metadata),
                         QueueDependencies.none().deadLetters(),
-                        new QueueMemory(context.dependencies().platform().heapBytes())));
+                        queueMemory));
     }
 
     private LogCleaner startCleaner() {

@@ -103,11 +103,15 @@ public final class BrokerInspector {
         private final Map<Integer, CompletableFuture<Boolean>> pings = new TreeMap<>();
         private final Map<RaftGroupId, ReplicationProbe> probes = new ConcurrentHashMap<>();
         private final Map<RaftGroupId, BrokerReport.Replica> replicas = new ConcurrentHashMap<>();
+        private final CompletableFuture<String> queueProblem;
         private List<RaftGroup> groups = List.of();
         private long statsVersion = -1;
 
         Inspection(String topic) {
             this.topic = topic;
+            queueProblem = topic.isEmpty()
+                    ? new QueueSampler(sources.metadata(), sources.replicas()).problem()
+                    : CompletableFuture.completedFuture("");
             peers.ids().forEach(id -> pings.put(id, peers.ping(id, TIMEOUT)));
         }
 
@@ -167,6 +171,7 @@ public final class BrokerInspector {
 
         private boolean isConclusive() {
             return syncs.stream().allMatch(Future::isDone)
+                    && queueProblem.isDone()
                     && pings.values().stream().allMatch(Future::isDone)
                     && replicas.values().stream()
                             .flatMap(replica -> replica.progress().stream())
@@ -193,6 +198,8 @@ public final class BrokerInspector {
                     sources.expiry().get(),
                     sources.conditions().get(),
                     sources.store().get(),
+                    queueProblem.getNow("the queues of broker " + brokerId()
+                            + " did not report in time; check its disk and its load"),
                     replicas);
         }
     }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param unreachablePeers ids of the brokers that it cannot reach
  * @param divergences one message for each unresolved conflict between its data and the cluster's
  * @param compactionFailures the partition and cause for each replica that cannot be compacted
+ * @param queueProblem why a queue that it leads cannot deliver or dead-letter records; otherwise empty
  */
 public record BrokerReport(
         ReplicaId self,
@@ -28,6 +29,7 @@ public record BrokerReport(
         Expiry expiry,
         BrokerConditions conditions,
         Store store,
+        String queueProblem,
         Map<RaftGroupId, Replica> replicas) {
     /** The value of an index, offset, duration or broker id that is not known. */
     public static final int UNKNOWN = -1;

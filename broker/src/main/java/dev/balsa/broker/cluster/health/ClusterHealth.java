@@ -84,6 +84,7 @@ public record ClusterHealth(
         BACKUP_FAILED,
         BACKUP_OVERDUE,
         OBJECTS_NOT_DELETED,
+        QUEUE_STALLED,
         RESTORE_RUNNING
     }
 

@@ -231,7 +231,10 @@ final class ProblemList {
                                 + " connections, or finish the upgrade"));
         Stream<Problem> conditions = reports.stream()
                 .flatMap(report -> report.conditions().warnings(report.self().brokerId()).stream());
-        return Stream.of(jump, paused, conditions).flatMap(part -> part).toList();
+        Stream<Problem> queues = reports.stream()
+                .filter(report -> !report.queueProblem().isEmpty())
+                .map(report -> new Problem(Kind.QUEUE_STALLED, report.self().brokerId(), report.queueProblem()));
+        return Stream.of(jump, paused, conditions, queues).flatMap(part -> part).toList();
     }
 
     List<Problem> toList() {

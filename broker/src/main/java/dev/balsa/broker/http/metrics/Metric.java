@@ -60,6 +60,29 @@ public enum Metric {
             "group",
             "topic"),
     GROUP_LAG_UNKNOWN_OFFSETS(Type.GAUGE, "Committed offsets left out of the lag because the log end is not known."),
+    QUEUE_BACKLOG_RECORDS(
+            Type.GAUGE,
+            "Unfinished records of a queue, delivered or not, in the partitions that this broker leads.",
+            "group",
+            "topic"),
+    QUEUE_PENDING_RECORDS(
+            Type.GAUGE,
+            "The part of that backlog that is locked, delayed, blocked or dead_lettering.",
+            "group",
+            "topic",
+            "state"),
+    QUEUE_OLDEST_AGE_SECONDS(Type.GAUGE, "Age of the oldest record of that backlog; 0 without one.", "group", "topic"),
+    QUEUE_RECORDS(
+            Type.COUNTER,
+            "Records that were accepted, dead_lettered, dropped, expired or redelivered under this broker's leadership.",
+            "group",
+            "topic",
+            "outcome"),
+    QUEUE_LOST_DEAD_LETTERS(
+            Type.GAUGE,
+            "Records ever deleted from the partitions that this broker leads while they awaited their dead letter."),
+    QUEUE_STALLED_PARTITIONS(
+            Type.GAUGE, "Partitions of queues that this broker leads and that cannot deliver or dead-letter records."),
 
     TRANSACTIONS_ENDED(
             Type.COUNTER,

@@ -89,6 +89,7 @@ class ClusterEvidenceTest {
                         BrokerReport.Expiry.NORMAL,
                         BrokerConditions.NONE,
                         BrokerReport.Store.NORMAL,
+                        "",
                         new TreeMap<>(Map.of(RaftGroupId.METADATA, FOLLOWER, GROUP, FOLLOWER))));
     }
 
@@ -110,6 +111,7 @@ class ClusterEvidenceTest {
                         BrokerReport.Expiry.NORMAL,
                         BrokerConditions.NONE,
                         BrokerReport.Store.NORMAL,
+                        "",
                         report(id.brokerId()).replicas()));
     }
 

@@ -1,0 +1,64 @@
+package dev.balsa.broker.cluster.health;
+
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.MetadataSource;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.QueueImage;
+import dev.balsa.broker.metadata.TopicName;
+import dev.balsa.broker.partition.Replicas;
+import dev.balsa.broker.partition.queue.QueueStats;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/** Reads the queues of the partitions that this broker leads, without waking their Raft groups. Thread-safe. */
+public record QueueSampler(MetadataSource metadata, Replicas replicas) {
+    public record Sample(QueueImage queue, PartitionId partition, QueueStats stats) {}
+
+    /** Visits only topics that have queues. Completes on any thread. */
+    public CompletableFuture<List<Sample>> sample() {
+        MetadataImage image = metadata.image();
+        List<CompletableFuture<List<Sample>>> parts = image.queues().all().stream()
+                .map(QueueImage::topicId)
+                .distinct()
+                .flatMap(id -> Stream.ofNullable(image.topic(id)))
+                .filter(topic -> !image.backups().isRestoring(topic.name()))
+                .flatMap(topic -> topic.partitions().stream())
+                .flatMap(partition -> Stream.ofNullable(replicas.find(partition.group())))
+                .filter(replica -> replica.view().leads())
+                .map(replica -> replica.queues().stats().thenApply(all -> samples(image, replica.partition(), all)))
+                .toList();
+        return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
+                .thenApply(_ -> parts.stream()
+                        .flatMap(part -> part.resultNow().stream())
+                        .toList());
+    }
+
+    private static List<Sample> samples(MetadataImage image, PartitionId partition, List<QueueStats> all) {
+        List<Sample> samples = new ArrayList<>();
+        for (QueueStats stats : all) {
+            QueueImage queue = image.queues().get(stats.queueId());
+            if (queue != null) {
+                samples.add(new Sample(queue, partition, stats));
+            }
+        }
+        return samples;
+    }
+
+    /** Describes one problem, so that the text does not grow with their number; empty if there is none. */
+    CompletableFuture<String> problem() {
+        return sample().thenApply(samples -> {
+            List<Sample> stalled = samples.stream()
+                    .filter(sample -> !sample.stats().problem().isEmpty())
+                    .toList();
+            if (stalled.isEmpty()) {
+                return "";
+            }
+            Sample first = stalled.getFirst();
+            return "the queue of group " + TopicName.quoted(first.queue().group()) + " on " + first.partition()
+                    + (stalled.size() > 1 ? " (one of " + stalled.size() + " affected)" : "") + ": "
+                    + first.stats().problem();
+        });
+    }
+}
