@@ -399,6 +399,71 @@ def partitions():
     return "passed"
 
 
+def accepted_offsets(consumers):
+    """The records whose acknowledgement a VerifiableShareConsumer saw succeed, which it may for each only once."""
+    events = [event for consumer in consumers for event in consumer.events()]
+
+    def records(event):
+        return [(each["partition"], offset) for each in event["partitions"] for offset in each["offsets"]]
+
+    confirmed = [record for event in events if event["name"] == "offsets_acknowledged" and event["success"] for record in records(event)]
+    check(len(set(confirmed)) == len(confirmed), "a record was accepted twice")
+    return set(confirmed)
+
+
+def queues():
+    """VerifiableShareConsumer, the console share consumer and the share-groups tool, while leaders and the coordinator are killed."""
+    topic, name = "jobs", "consumer.group.ShareGroupCommand"
+    create_topic(topic, 3)
+    shell = ToolShell()
+    for group in ("workers", "console"):
+        shell.run("ConfigCommand", f"--alter --group {group} --add-config share.auto.offset.reset=earliest")
+    server = ["--bootstrap-server", cluster.kafka, "--topic", topic]
+    producer = tool("VerifiableProducer", *server, "--throughput", 50, "--acks", -1, "--repeating-keys", 100)
+    workers = [
+        tool("VerifiableShareConsumer", *server, "--group-id", "workers", "--acknowledgement-mode", mode, "--verbose")
+        for mode in ("auto", "sync")]
+    console = tool("consumer.ConsoleShareConsumer", *server, "--group", "console")
+
+    def values(kind, *programs):
+        return {event["value"] for program in programs for event in program.events() if event["name"] == kind}
+
+    def await_delivery():
+        written = values("producer_send_success", producer)
+        workers[0].until("the workers had every record", lambda: written <= values("record_data", *workers))
+        console.until("it printed every record", lambda: written <= set(console.lines))
+
+    def await_progress():
+        for worker in workers:
+            before = len(accepted_offsets([worker]))
+            worker.until("it accepted more records", lambda: len(accepted_offsets([worker])) > before + 10)
+        await_delivery()
+
+    await_progress()
+    for led in ("__groups", topic):
+        cluster.kill(cluster.leaders(led)[0])
+        await_progress()
+        shell.expect(name, "--describe --group workers --state", r"workers.*Stable\s+2")
+        cluster.restart_killed()
+    producer.finish(terminate=True)
+    await_delivery()
+    shell.expect(name, "--list", "workers")
+    shell.expect(name, "--describe --group workers --members", r"(?s)jobs:\d.*jobs:\d")
+    shell.expect(name, "--describe --group workers --offsets --verbose", r"(?m)(^workers\s+jobs\s.*\s0 *\n){3}")
+    for consumer in (*workers, console):
+        consumer.finish(terminate=True)
+    accepted = accepted_offsets(workers)
+
+    shell.expect(name, "--describe --group workers --state", "Empty")
+    shell.run(name, f"--reset-offsets --group workers --topic {topic} --to-earliest --execute")
+    shell.expect(name, "--describe --group workers --offsets", r"(?m)(^workers\s+jobs\s+\d\s+0\s.*\n){3}")
+    check("Successful" in shell.run(name, f"--delete-offsets --group workers --topic {topic}"), "the offsets were not deleted")
+    shell.run(name, "--delete --group console")
+    shell.expect(name, "--list", "console", found=False)
+    shell.jvm.finish()
+    return f"{len(values('record_data', *workers))} records delivered, {len(accepted)} of them confirmed as accepted"
+
+
 def ports():
     """Each protocol goes to each wrong port of one broker, whose log must name the right one."""
     log = cluster.directory / "broker-1" / "server.log"
@@ -462,7 +527,7 @@ def examples():
 
 
 def main():
-    parts = {part.__name__: part for part in (clients, verifiable, tools, administration, partitions, ports, examples)}
+    parts = {part.__name__: part for part in (clients, verifiable, tools, administration, partitions, queues, ports, examples)}
     names = sys.argv[3:] or list(parts)
     if not set(names) <= set(parts):
         sys.exit(f"error: the parts are {', '.join(parts)}")
