@@ -21,6 +21,7 @@ import dev.balsa.kafka.produce.ProduceHandler;
 import dev.balsa.kafka.protocol.ApiHandler;
 import dev.balsa.kafka.protocol.ApiTable;
 import dev.balsa.kafka.security.SaslHandlers;
+import dev.balsa.kafka.share.ShareHandlers;
 import dev.balsa.kafka.transaction.ProducerHandlers;
 import dev.balsa.kafka.transaction.TransactionHandlers;
 import dev.balsa.kafka.transaction.TransactionListings;
@@ -37,6 +38,7 @@ final class Apis {
         handlers.add(KafkaFeatures.api());
         handlers.add(ProduceHandler.api());
         handlers.add(FetchHandler.api());
+        handlers.addAll(ShareHandlers.all());
         handlers.addAll(OffsetLookups.all());
         handlers.addAll(GroupHandlers.all());
         handlers.addAll(TransactionHandlers.all());

@@ -23,8 +23,10 @@ import com.nimbusds.jwt.SignedJWT;
 import dev.balsa.broker.security.CertificateAuthority;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.client.admin.ClientQuota;
+import dev.balsa.client.admin.QueueAdmin;
 import dev.balsa.client.producer.BalsaProducer;
 import dev.balsa.client.serialization.StringSerializer;
+import dev.balsa.kafka.share.RawMember;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -700,6 +702,41 @@ class SecurityTest {
                 eventually(
                         () -> assertDoesNotThrow(() -> rule.call().apply(user).get()));
             }
+        }
+    }
+
+    @Test
+    void aShareSessionNeedsBothRightsWhileItWaitsAndObeysItsQuota() throws Exception {
+        addUser("sharer", AclOperation.WRITE);
+        String topic = "sharer-jobs";
+        Uuid id = admin.createTopics(List.of(new NewTopic(topic, Map.of(0, List.of(1)))))
+                .topicId(topic)
+                .get();
+        balsa.queues().create("sharer", topic, QueueAdmin.Start.EARLIEST);
+        AclBinding read = allow("sharer", AclOperation.READ);
+        try (RawClient client = connect(1);
+                var producer = cluster.producer(sasl("PLAIN", "sharer", PASSWORD))) {
+            assertEquals(0, login(client, "PLAIN", "\0sharer\0" + PASSWORD).errorCode());
+            var member = new RawMember(client, "sharer", "m", id);
+            assertEquals(Errors.GROUP_AUTHORIZATION_FAILED, RawMember.error(member.call(member.request(1))));
+            grant("sharer", AclOperation.READ, ResourceType.GROUP, "sharer");
+            eventually(() ->
+                    assertEquals(Errors.TOPIC_AUTHORIZATION_FAILED, RawMember.error(member.call(member.request(1)))));
+            assertEquals(Errors.TOPIC_AUTHORIZATION_FAILED, member.acknowledge(0, 0, RawMember.ACCEPT));
+
+            admin.createAcls(List.of(read)).all().get();
+            eventually(() -> assertEquals(Errors.NONE, RawMember.error(member.call(member.request(1)))));
+            member.startWaiting();
+            admin.deleteAcls(List.of(read.toFilter())).all().get();
+            producer.send(new ProducerRecord<>(topic, "x".repeat(500_000))).get();
+            producer.send(new ProducerRecord<>(topic, "x")).get();
+            assertEquals(List.of(), RawMember.deliveries(member.receive()));
+
+            balsa.security().setQuota(new ClientQuota("User:sharer", OptionalLong.empty(), OptionalLong.of(1_024)));
+            admin.createAcls(List.of(read)).all().get();
+            assertEquals(List.of("0#1"), member.take(1));
+            assertEquals(List.of(), RawMember.deliveries(member.call(member.request(1))));
+            assertEquals(Errors.NONE, member.acknowledge(0, 0, RawMember.ACCEPT));
         }
     }
 

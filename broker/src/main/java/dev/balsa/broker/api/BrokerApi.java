@@ -22,6 +22,7 @@ import dev.balsa.broker.api.group.OffsetApi;
 import dev.balsa.broker.api.group.ShareGroupApi;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.queue.QueueAdminApi;
+import dev.balsa.broker.api.queue.ShareFetchApi;
 import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.api.transaction.ProducersApi;
 import dev.balsa.broker.api.transaction.TransactionApi;
@@ -31,6 +32,7 @@ public record BrokerApi(
         BrokerIdentity identity,
         ProduceApi produce,
         FetchApi fetch,
+        ShareFetchApi shareFetch,
         SearchApi search,
         ReplicaSelector replicaSelector,
         GroupApi groups,

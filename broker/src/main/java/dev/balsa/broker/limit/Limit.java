@@ -49,6 +49,7 @@ public enum Limit {
     PRODUCE_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap"),
     FETCH_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap and the direct memory"),
     FETCH_SESSIONS(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap"),
+    SHARE_SESSIONS(Unit.BYTES, Effect.REJECTION, "close unused share consumers, or raise the heap"),
     REQUEST_MEMORY(Unit.BYTES, Effect.BACKPRESSURE, "raise the heap");
 
     /** The key of the limit's id in {@link Failure#metadata}. */

@@ -35,6 +35,7 @@ import dev.balsa.broker.api.produce.WriteValidation;
 import dev.balsa.broker.api.queue.QueueAdminApi;
 import dev.balsa.broker.api.queue.QueuePartitions;
 import dev.balsa.broker.api.queue.QueueResolver;
+import dev.balsa.broker.api.queue.ShareFetchApi;
 import dev.balsa.broker.api.queue.StartOffsets;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.api.routing.InternalTopic;
@@ -163,6 +164,10 @@ record ApplicationLayer(
                         interception,
                         () -> metadata.image().featureLevel()),
                 fetch,
+                new ShareFetchApi(
+                        new ShareFetchApi.Dependencies(
+                                metadata, partitions, access, quotas, interception, clock, threads.control()),
+                        control.shareSessions),
                 new SearchApi(metadata, partitions, fetch, access, threads.searches(), clock),
                 new ReplicaSelector(metadata::image, settings.selectsReplicasByRack()),
                 groupApi,

@@ -5,6 +5,7 @@ import dev.balsa.broker.api.fetch.FetchSessions;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.api.memory.HttpCallBudget;
+import dev.balsa.broker.api.queue.ShareSessions;
 import dev.balsa.broker.api.routing.KnownLeaders;
 import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.health.BrokerInspector;
@@ -64,6 +65,7 @@ final class ControlPlane {
     final DiskMonitor disk;
     final ClientMemory memory;
     final FetchSessions fetchSessions;
+    final ShareSessions shareSessions;
     final ConnectionBudget connections;
     final HttpCallBudget httpCalls;
     final ConditionMonitor conditions;
@@ -136,6 +138,7 @@ final class ControlPlane {
                 () -> context.dependencies().ids().get().hashCode(),
                 context.clock(),
                 context.threads()::scheduleUnlessStopped);
+        shareSessions = new ShareSessions(platform.heapBytes());
         connections = connectionBudget(context, metadata);
         httpCalls = new HttpCallBudget(connections);
         BrokerTls tls = node.security().tls();
@@ -147,7 +150,7 @@ final class ControlPlane {
                                         context.settings().httpListener().isPresent()
                                                 ? httpCalls.limits()
                                                 : List.<LimitUsage>of(),
-                                        List.of(fetchSessions.usage(), connections.usage()))
+                                        List.of(fetchSessions.usage(), shareSessions.usage(), connections.usage()))
                                 .flatMap(List::stream)
                                 .toList(),
                         storage.logs().directories(),

@@ -278,7 +278,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         ChannelFuture written = null;
         try {
             // A fetch that was waiting may hold records from after the expiry. A write must still be acknowledged.
-            if (exchange.key() == ApiKeys.FETCH && login.hasExpired()) {
+            if ((exchange.key() == ApiKeys.FETCH || exchange.key() == ApiKeys.SHARE_FETCH) && login.hasExpired()) {
                 close(TOKEN_EXPIRED);
             }
             if (!disconnected && !discarding) {

@@ -11,6 +11,7 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,7 @@ final class ConnectionContext implements KafkaConnection {
     private final ConnectionLogin login;
     private final Cancellation cancellation = new Cancellation();
     private final Map<Class<?>, Object> states = new HashMap<>();
+    private final List<Runnable> endActions = new ArrayList<>();
     private volatile String clientId = "";
 
     /** @param closer closes the connection for a reason; called on the event loop */
@@ -63,6 +65,13 @@ final class ConnectionContext implements KafkaConnection {
     void end() {
         cancellation.cancel();
         memory.close();
+        endActions.forEach(Runnable::run);
+        endActions.clear();
+    }
+
+    @Override
+    public void onEnd(Runnable action) {
+        endActions.add(action);
     }
 
     @Override

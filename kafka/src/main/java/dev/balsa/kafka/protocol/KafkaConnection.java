@@ -12,6 +12,9 @@ public interface KafkaConnection extends RequestContext {
     /** Returns the connection's instance of a type, creating it on first use. Event loop only. */
     <T> T state(Class<T> type, Supplier<T> factory);
 
+    /** Adds an action that runs once the connection is closed and its requests have completed. Event loop only. */
+    void onEnd(Runnable action);
+
     /** Closes the connection, and discards the requests that have not started. Thread-safe. */
     void close(String reason);
 }

@@ -1,0 +1,123 @@
+package dev.balsa.broker.api.queue;
+
+import dev.balsa.broker.api.queue.ShareFetchApi.Partition;
+import dev.balsa.broker.partition.queue.ShareAck;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.SequencedMap;
+
+/** The partitions from which one member fetches at this broker, and what its earlier requests found. Thread-safe. */
+final class ShareSession {
+    /** What to expect of a partition. */
+    enum Supply {
+        NONE,
+        SOME,
+        /** Enough to fill a response. */
+        BACKLOG
+    }
+
+    /**
+     * One request of a session.
+     *
+     * @param partitions least recently served first
+     */
+    record Turn(ShareSession session, long number, Map<Partition, Supply> partitions) {
+        /** False once the session is closed or has a later request, so that nobody awaits this one's records. */
+        boolean isCurrent() {
+            return session.isCurrent(number);
+        }
+    }
+
+    private final String group;
+    private final String member;
+    private final SequencedMap<Partition, Supply> fetched = new LinkedHashMap<>();
+
+    /** The estimated unacknowledged records of each partition that has delivered any. */
+    private final Map<Partition, Long> held = new LinkedHashMap<>();
+
+    private long turns;
+    private OptionalLong lastDeliveryNanos = OptionalLong.empty();
+
+    ShareSession(String group, String member) {
+        this.group = group;
+        this.member = member;
+    }
+
+    String group() {
+        return group;
+    }
+
+    String member() {
+        return member;
+    }
+
+    synchronized Turn begin(ShareFetchApi.Request request) {
+        if (request.epoch() == ShareFetchApi.OPEN) {
+            fetched.clear();
+        }
+        request.added().forEach(partition -> fetched.putIfAbsent(partition, Supply.SOME));
+        request.forgotten().forEach(fetched::remove);
+        held.entrySet().removeIf(entry -> entry.getValue() == 0 && !fetched.containsKey(entry.getKey()));
+        request.acks().forEach((partition, acks) -> acks.match(valid -> subtract(partition, valid), _ -> {}));
+        return new Turn(this, ++turns, request.bounds().maxRecords() == 0 ? Map.of() : new LinkedHashMap<>(fetched));
+    }
+
+    private void subtract(Partition partition, List<ShareAck> acks) {
+        long ended = acks.stream()
+                .filter(ack -> ack.type() != ShareAck.Type.RENEW)
+                .mapToLong(ack -> ack.lastOffset() - ack.firstOffset() + 1)
+                .sum();
+        held.computeIfPresent(partition, (_, count) -> Math.max(0, count - ended));
+    }
+
+    synchronized Turn close() {
+        return new Turn(this, ++turns, Map.of());
+    }
+
+    private synchronized boolean isCurrent(long turn) {
+        return turn == turns;
+    }
+
+    /** The number of partitions to remember if these are added. */
+    synchronized int sizeWith(List<Partition> added) {
+        int size = fetched.size();
+        for (Partition partition : held.keySet()) {
+            size += fetched.containsKey(partition) ? 0 : 1;
+        }
+        for (Partition partition : added) {
+            size += fetched.containsKey(partition) || held.containsKey(partition) ? 0 : 1;
+        }
+        return size;
+    }
+
+    synchronized void expect(Partition partition, Supply supply) {
+        fetched.replace(partition, supply);
+    }
+
+    /** Returns false if the turn has ended, in which case the records must not be sent. */
+    synchronized boolean deliver(Turn turn, Partition partition, long records, long nowNanos) {
+        if (!turn.isCurrent()) {
+            return false;
+        }
+        fetched.putLast(partition, Objects.requireNonNull(fetched.get(partition)));
+        held.merge(partition, records, Long::sum);
+        lastDeliveryNanos = OptionalLong.of(nowNanos);
+        return true;
+    }
+
+    /** The partitions in which the member may hold records. */
+    synchronized List<Partition> deliveredFrom() {
+        return List.copyOf(held.keySet());
+    }
+
+    synchronized boolean awaitsAcknowledgements() {
+        return held.values().stream().anyMatch(count -> count > 0);
+    }
+
+    synchronized long nanosSinceDelivery(long nowNanos) {
+        return lastDeliveryNanos.isPresent() ? nowNanos - lastDeliveryNanos.getAsLong() : Long.MAX_VALUE;
+    }
+}

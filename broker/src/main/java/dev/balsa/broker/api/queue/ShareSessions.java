@@ -1,0 +1,135 @@
+package dev.balsa.broker.api.queue;
+
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.Limit;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.common.error.ErrorReason;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the share sessions of a broker within a memory budget. A session lasts until its client closes it or
+ * disconnects, and is never evicted for another. Thread-safe.
+ */
+public final class ShareSessions {
+    /** The key in {@link Failure#metadata} that is set if the session exists, but the request has a wrong epoch. */
+    public static final String EXPECTED_EPOCH = "expected_epoch";
+
+    /** Clients use one. */
+    static final int MAX_PER_CONNECTION = 64;
+
+    private static final int BUDGETS_PER_HEAP = 32;
+    private static final int SESSION_BYTES = 1_024;
+    private static final int PARTITION_BYTES = 256;
+
+    /** The sessions of one client connection. */
+    public static final class Connection {
+        private final Set<Key> keys = new LinkedHashSet<>();
+    }
+
+    private record Key(String group, String member) {}
+
+    private record Cached(ShareSession session, Connection owner, int nextEpoch, long sizeBytes) {}
+
+    private final long limitBytes;
+    private final Map<Key, Cached> sessions = new HashMap<>();
+    private long usedBytes;
+    private long rejections;
+
+    /** @param heapBytes the broker's heap; new sessions may fill 1/32 of it, and established ones grow to 1/16 */
+    public ShareSessions(long heapBytes) {
+        this.limitBytes = heapBytes / BUDGETS_PER_HEAP;
+    }
+
+    public synchronized LimitUsage usage() {
+        return new LimitUsage(Limit.SHARE_SESSIONS, usedBytes, limitBytes, rejections);
+    }
+
+    /** Applies a request to its session. A failure changes nothing. */
+    synchronized ShareSession.Turn begin(Connection connection, ShareFetchApi.Request request) throws FailureException {
+        Key key = new Key(request.group(), request.member());
+        Cached cached = sessions.get(key);
+        if (request.epoch() == ShareFetchApi.OPEN) {
+            return open(key, cached, connection, request);
+        }
+        if (cached == null) {
+            throw Failure.of(
+                            ErrorReason.FETCH_SESSION_NOT_FOUND,
+                            "the member has no share session; open one with epoch 0")
+                    .toException();
+        }
+        if (request.epoch() == ShareFetchApi.CLOSE) {
+            return remove(key).close();
+        }
+        if (request.epoch() != cached.nextEpoch()) {
+            throw Failure.of(
+                            ErrorReason.FETCH_SESSION_NOT_FOUND,
+                            "the share session expects epoch " + cached.nextEpoch() + "; open it again with epoch 0")
+                    .with(EXPECTED_EPOCH, Integer.toString(cached.nextEpoch()))
+                    .toException();
+        }
+        return update(key, cached, cached.owner(), request);
+    }
+
+    /** A session that starts again keeps its records, and moves to the new connection before the old one is closed. */
+    private ShareSession.Turn open(
+            Key key, @Nullable Cached cached, Connection connection, ShareFetchApi.Request request)
+            throws FailureException {
+        if (connection.keys.size() >= MAX_PER_CONNECTION && !connection.keys.contains(key)) {
+            throw reject("this connection already has " + MAX_PER_CONNECTION + " share sessions");
+        }
+        if (cached == null && usedBytes >= limitBytes) {
+            throw reject("this broker has no memory for another share session");
+        }
+        Cached previous =
+                cached == null ? new Cached(new ShareSession(key.group(), key.member()), connection, 0, 0) : cached;
+        ShareSession.Turn turn = update(key, previous, connection, request);
+        previous.owner().keys.remove(key);
+        connection.keys.add(key);
+        return turn;
+    }
+
+    private ShareSession.Turn update(Key key, Cached previous, Connection owner, ShareFetchApi.Request request)
+            throws FailureException {
+        ShareSession session = previous.session();
+        long otherBytes = usedBytes - previous.sizeBytes();
+        if (otherBytes + sizeBytes(session.sizeWith(request.added())) > 2 * limitBytes) {
+            throw reject("this broker has no memory for further partitions of share sessions");
+        }
+        ShareSession.Turn turn = session.begin(request);
+        long sizeBytes = sizeBytes(session.sizeWith(List.of()));
+        usedBytes = otherBytes + sizeBytes;
+        int nextEpoch = request.epoch() == Integer.MAX_VALUE ? 1 : request.epoch() + 1;
+        sessions.put(key, new Cached(session, owner, nextEpoch, sizeBytes));
+        return turn;
+    }
+
+    private static long sizeBytes(int partitions) {
+        return SESSION_BYTES + (long) PARTITION_BYTES * partitions;
+    }
+
+    private FailureException reject(String cause) {
+        rejections++;
+        return Limit.SHARE_SESSIONS.failure(ErrorReason.LIMIT_EXCEEDED, cause).toException();
+    }
+
+    synchronized List<ShareSession> close(Connection connection) {
+        List<ShareSession> closed =
+                List.copyOf(connection.keys).stream().map(this::remove).toList();
+        closed.forEach(ShareSession::close);
+        return closed;
+    }
+
+    private ShareSession remove(Key key) {
+        Cached removed = Objects.requireNonNull(sessions.remove(key));
+        removed.owner().keys.remove(key);
+        usedBytes -= removed.sizeBytes();
+        return removed.session();
+    }
+}

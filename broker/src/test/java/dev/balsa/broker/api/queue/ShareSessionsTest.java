@@ -1,0 +1,97 @@
+package dev.balsa.broker.api.queue;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.queue.ShareFetchApi.Partition;
+import dev.balsa.broker.api.queue.ShareSessions.Connection;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.limit.LimitUsage;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.partition.queue.ShareAck;
+import dev.balsa.common.error.ErrorReason;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ShareSessionsTest {
+    private static final UUID TOPIC = new UUID(1, 1);
+    private static final Partition FIRST = new Partition(TOPIC, 0);
+    private static final ShareFetchApi.Bounds BOUNDS = new ShareFetchApi.Bounds(1, 1, /* maxWaitMs= */ 500, false);
+
+    private final ShareSessions sessions = new ShareSessions(/* heapBytes= */ 32 << 20);
+    private final Connection connection = new Connection();
+
+    private static ShareFetchApi.Request request(String member, int epoch, int partitions) {
+        List<Partition> added = IntStream.range(0, partitions)
+                .mapToObj(index -> new Partition(TOPIC, index))
+                .toList();
+        return new ShareFetchApi.Request("g", member, epoch, added, List.of(), Map.of(), BOUNDS);
+    }
+
+    private void assertRejected(Connection from, ShareFetchApi.Request request) {
+        var thrown = assertThrows(FailureException.class, () -> sessions.begin(from, request));
+        assertEquals(ErrorReason.LIMIT_EXCEEDED, thrown.failure().reason());
+    }
+
+    @Test
+    void aFullBudgetRejectsNewSessionsAndBoundsEstablishedOnes() throws FailureException {
+        sessions.begin(connection, request("wide", 0, 5_000));
+        assertEquals(LimitUsage.Level.EXHAUSTED, sessions.usage().level());
+        assertRejected(new Connection(), request("new", 0, 1));
+        sessions.begin(connection, request("wide", 1, 6_000));
+        assertRejected(connection, request("wide", 2, 9_000));
+        assertEquals(2, sessions.usage().rejections());
+
+        sessions.begin(connection, request("wide", ShareFetchApi.CLOSE, 0));
+        assertEquals(0, sessions.usage().used());
+        assertEquals(List.of(), sessions.close(connection));
+    }
+
+    @Test
+    void aConnectionHasFewSessionsWhichEndWithIt() throws FailureException {
+        for (int i = 0; i < ShareSessions.MAX_PER_CONNECTION; i++) {
+            sessions.begin(connection, request("m" + i, 0, 1));
+        }
+        assertRejected(connection, request("more", 0, 1));
+        assertEquals(
+                ShareSessions.MAX_PER_CONNECTION, sessions.close(connection).size());
+        assertEquals(0, sessions.usage().used());
+    }
+
+    @Test
+    void aReconnectedMemberKeepsItsRecordsWhenTheOldConnectionCloses() throws FailureException {
+        ShareSession.Turn old = sessions.begin(connection, request("m", 0, 1));
+        assertTrue(old.session().deliver(old, FIRST, 1, 0));
+        Connection next = new Connection();
+        ShareSession.Turn current = sessions.begin(next, request("m", 0, 0));
+
+        assertEquals(List.of(), sessions.close(connection));
+        assertFalse(old.session().deliver(old, FIRST, 1, 0));
+        assertTrue(current.isCurrent());
+        assertEquals(List.of(FIRST), sessions.close(next).getFirst().deliveredFrom());
+    }
+
+    @Test
+    void aFetchWaitsBrieflyWhileAcknowledgementsAreDue() throws FailureException {
+        ShareSession.Turn turn = sessions.begin(connection, request("m", 0, 1));
+        assertEquals(500, waitMs(turn, 0));
+        turn.session().deliver(turn, FIRST, 2, 0);
+        assertEquals(List.of(5L, 40L, 500L), List.of(waitMs(turn, 0), waitMs(turn, 40), waitMs(turn, 9_000)));
+
+        Result<List<ShareAck>> acks = new Result.Ok<>(List.of(ShareAck.byHolder(0, 1, ShareAck.Type.ACCEPT)));
+        var accept = new ShareFetchApi.Request("g", "m", 1, List.of(), List.of(), Map.of(FIRST, acks), BOUNDS);
+        assertEquals(500, waitMs(sessions.begin(connection, accept), 0));
+    }
+
+    private static long waitMs(ShareSession.Turn turn, long nowMs) {
+        return TimeUnit.NANOSECONDS.toMillis(
+                ShareWait.nanos(turn, BOUNDS, MetadataImage.EMPTY, TimeUnit.MILLISECONDS.toNanos(nowMs)));
+    }
+}
