@@ -23,6 +23,8 @@ import dev.balsa.broker.api.group.ShareGroupApi;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.queue.QueueAdminApi;
 import dev.balsa.broker.api.queue.ShareFetchApi;
+import dev.balsa.broker.api.queue.QueueApi;
+import dev.balsa.broker.api.queue.RedriveApi;
 import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.api.transaction.ProducersApi;
 import dev.balsa.broker.api.transaction.TransactionApi;
@@ -34,6 +36,8 @@ public record BrokerApi(
         FetchApi fetch,
         ShareFetchApi shareFetch,
         SearchApi search,
+        QueueApi queues,
+        RedriveApi redrive,
         ReplicaSelector replicaSelector,
         GroupApi groups,
         ClassicGroupApi classicGroups,

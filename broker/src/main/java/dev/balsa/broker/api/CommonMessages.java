@@ -1,11 +1,19 @@
 package dev.balsa.broker.api;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.LeaderAddress;
 import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.common.record.BatchRecord;
+import dev.balsa.common.record.RecordBatch;
 import dev.balsa.proto.v1.LeaderHint;
 import dev.balsa.proto.v1.PartitionError;
+import dev.balsa.proto.v1.Record;
+import dev.balsa.proto.v1.RecordHeader;
+import dev.balsa.proto.v1.TimestampType;
 import dev.balsa.proto.v1.TopicPartition;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -27,6 +35,33 @@ public final class CommonMessages {
                 .setTopic(partition.topic())
                 .setPartition(partition.partition())
                 .build();
+    }
+
+    /** The record of an uncompressed batch shares its bytes. */
+    public static Record toWire(BatchRecord record, RecordBatch batch) {
+        Record.Builder wire = Record.newBuilder().setOffset(record.offset()).setTimestampMs(record.timestampMs());
+        if (batch.hasLogAppendTime()) {
+            wire.setTimestampType(TimestampType.TIMESTAMP_TYPE_LOG_APPEND_TIME);
+        }
+        if (record.key() != null) {
+            wire.setHasKey(true).setKey(bytes(record.key(), batch));
+        }
+        if (record.value() == null) {
+            wire.setNullValue(true);
+        } else {
+            wire.setValue(bytes(record.value(), batch));
+        }
+        for (BatchRecord.Header header : record.headers()) {
+            ByteBuffer value = header.value();
+            RecordHeader.Builder wireHeader = RecordHeader.newBuilder().setKey(header.key());
+            wire.addHeaders(value == null ? wireHeader.setNullValue(true) : wireHeader.setValue(bytes(value, batch)));
+        }
+        return wire.build();
+    }
+
+    /** Decompressed bytes are copied, since the reader reuses its window. */
+    private static ByteString bytes(ByteBuffer buffer, RecordBatch batch) {
+        return batch.isCompressed() ? ByteString.copyFrom(buffer) : UnsafeByteOperations.unsafeWrap(buffer);
     }
 
     /** Reads an {@code optional} field. */

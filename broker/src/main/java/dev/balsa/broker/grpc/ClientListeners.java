@@ -13,8 +13,10 @@ import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.broker.security.ListenerTransport;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.common.record.RecordBatch;
+import dev.balsa.proto.internal.v1.QueueDeliveryServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
@@ -62,7 +64,7 @@ public final class ClientListeners {
 
     private ClientListeners() {}
 
-    /** @param executor runs all handlers except produce and fetch, which only decode and enqueue */
+    /** @param executor runs all handlers except those of the data path, which only decode and enqueue */
     public static NettyServerBuilder builder(
             InetSocketAddress address,
             BrokerSecurity security,
@@ -121,12 +123,16 @@ public final class ClientListeners {
 
     /** @param others runs everything else */
     private record HotCallsOnEventLoop(Executor others) implements ServerCallExecutorSupplier {
-        private static final Set<String> HOT = Set.of(ProduceServiceGrpc.SERVICE_NAME, FetchServiceGrpc.SERVICE_NAME);
+        private static final Set<String> HOT = Set.of(
+                ProduceServiceGrpc.SERVICE_NAME,
+                FetchServiceGrpc.SERVICE_NAME,
+                QueueDeliveryServiceGrpc.SERVICE_NAME,
+                QueueServiceGrpc.getReceiveMethod().getFullMethodName(),
+                QueueServiceGrpc.getAcknowledgeMethod().getFullMethodName());
 
         @Override
         public <ReqT, RespT> Executor getExecutor(ServerCall<ReqT, RespT> call, Metadata metadata) {
-            String service = call.getMethodDescriptor().getServiceName();
-            return service != null && HOT.contains(service) ? Runnable::run : others;
+            return CallLimiter.includes(HOT, call.getMethodDescriptor()) ? Runnable::run : others;
         }
     }
 }

@@ -17,6 +17,7 @@ import dev.balsa.proto.v1.BackupServiceGrpc;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.MembershipServiceGrpc;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.SearchServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import io.grpc.ServerServiceDefinition;
@@ -48,6 +49,7 @@ public final class ClientServices {
                 search(identity, api.search(), channels.fetches()),
                 new GroupService(identity, api.groups(), api.offsets(), groupForwarder).bindService(),
                 offsets.bindService(),
+                queues(api, produce),
                 new TransactionService(
                                 identity,
                                 api.transactions(),
@@ -78,6 +80,31 @@ public final class ClientServices {
                                 request,
                                 (leaderId, part, timeoutNanos) ->
                                         channels.onBehalfOf(call).call(leaderId, method, part, timeoutNanos)))
+                .build();
+    }
+
+    private static ServerServiceDefinition queues(BrokerApi api, ProduceService produce) {
+        return new ServiceBuilder(QueueServiceGrpc.getServiceDescriptor(), api.identity())
+                .add(
+                        QueueServiceGrpc.getReceiveMethod(),
+                        (call, request) -> api.queues().receive(call, request).thenApply(response -> {
+                            // A client that leaves its records unread can be evicted.
+                            call.setStalled(true);
+                            return response;
+                        }))
+                .add(QueueServiceGrpc.getAcknowledgeMethod(), api.queues()::acknowledge)
+                .add(QueueServiceGrpc.getCreateQueueMethod(), api.queueAdmin()::create)
+                .add(QueueServiceGrpc.getListQueuesMethod(), api.queueAdmin()::list)
+                .add(QueueServiceGrpc.getDescribeQueueMethod(), api.queueAdmin()::describe)
+                .add(QueueServiceGrpc.getResetQueueMethod(), api.queueAdmin()::reset)
+                .add(QueueServiceGrpc.getDeleteQueueMethod(), api.queueAdmin()::delete)
+                .add(
+                        QueueServiceGrpc.getRedriveQueueMethod(),
+                        (call, request) -> api.redrive()
+                                .redrive(
+                                        call,
+                                        request,
+                                        writes -> produce.produce(call, writes, writes.getSerializedSize())))
                 .build();
     }
 

@@ -1,8 +1,7 @@
 package dev.balsa.broker.grpc;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.api.CommonMessages;
 import dev.balsa.broker.api.memory.MemoryAccount;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
@@ -13,9 +12,7 @@ import dev.balsa.common.record.InvalidBatchException;
 import dev.balsa.common.record.RecordBatch;
 import dev.balsa.common.record.RecordReader;
 import dev.balsa.proto.v1.Record;
-import dev.balsa.proto.v1.RecordHeader;
 import dev.balsa.proto.v1.RecordList;
-import dev.balsa.proto.v1.TimestampType;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -100,7 +97,7 @@ final class RecordDecoder {
                     skippedBytes += reader.lastSizeBytes();
                     continue;
                 }
-                Record record = toWire(next, batch);
+                Record record = CommonMessages.toWire(next, batch);
                 long totalBytes =
                         sizeBytes + CodedOutputStream.computeMessageSize(RecordList.RECORDS_FIELD_NUMBER, record);
                 boolean fits = totalBytes <= limitBytes && messages < MAX_MESSAGES;
@@ -127,32 +124,6 @@ final class RecordDecoder {
             }
         }
         return totalBytes <= reservedBytes;
-    }
-
-    private static Record toWire(BatchRecord record, RecordBatch batch) {
-        Record.Builder wire = Record.newBuilder().setOffset(record.offset()).setTimestampMs(record.timestampMs());
-        if (batch.hasLogAppendTime()) {
-            wire.setTimestampType(TimestampType.TIMESTAMP_TYPE_LOG_APPEND_TIME);
-        }
-        if (record.key() != null) {
-            wire.setHasKey(true).setKey(bytes(record.key(), batch));
-        }
-        if (record.value() == null) {
-            wire.setNullValue(true);
-        } else {
-            wire.setValue(bytes(record.value(), batch));
-        }
-        for (BatchRecord.Header header : record.headers()) {
-            ByteBuffer value = header.value();
-            RecordHeader.Builder wireHeader = RecordHeader.newBuilder().setKey(header.key());
-            wire.addHeaders(value == null ? wireHeader.setNullValue(true) : wireHeader.setValue(bytes(value, batch)));
-        }
-        return wire.build();
-    }
-
-    /** Decompressed bytes are copied, since the reader reuses its window. */
-    private static ByteString bytes(ByteBuffer buffer, RecordBatch batch) {
-        return batch.isCompressed() ? ByteString.copyFrom(buffer) : UnsafeByteOperations.unsafeWrap(buffer);
     }
 
     private static FailureException unreadable(long offset, InvalidBatchException e) {

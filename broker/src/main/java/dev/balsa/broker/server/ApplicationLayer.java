@@ -28,14 +28,19 @@ import dev.balsa.broker.api.group.PartitionPositions;
 import dev.balsa.broker.api.group.ShareGroupApi;
 import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.memory.FairExecutor;
 import dev.balsa.broker.api.produce.CheckedProducerIds;
 import dev.balsa.broker.api.produce.ProduceApi;
 import dev.balsa.broker.api.produce.ProducerIdBlocks;
 import dev.balsa.broker.api.produce.WriteValidation;
+import dev.balsa.broker.api.queue.DeadLetterWriter;
+import dev.balsa.broker.api.queue.DeliveryDependencies;
 import dev.balsa.broker.api.queue.QueueAdminApi;
+import dev.balsa.broker.api.queue.QueueApi;
 import dev.balsa.broker.api.queue.QueuePartitions;
 import dev.balsa.broker.api.queue.QueueResolver;
 import dev.balsa.broker.api.queue.ShareFetchApi;
+import dev.balsa.broker.api.queue.RedriveApi;
 import dev.balsa.broker.api.queue.StartOffsets;
 import dev.balsa.broker.api.routing.ControllerRouter;
 import dev.balsa.broker.api.routing.InternalTopic;
@@ -48,8 +53,10 @@ import dev.balsa.broker.api.search.SearchApi;
 import dev.balsa.broker.coordinator.group.GroupTopic;
 import dev.balsa.broker.metadata.MetadataPublisher;
 import dev.balsa.broker.metadata.TransactionRegistrar;
+import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.peer.PeerClient;
 import dev.balsa.broker.peer.QueueAdminClient;
+import dev.balsa.broker.peer.QueueDeliveryClient;
 import dev.balsa.broker.peer.RelayClient;
 import dev.balsa.broker.security.access.AuditLog;
 import dev.balsa.proto.v1.QueueStart;
@@ -66,6 +73,7 @@ record ApplicationLayer(
         QueuePartitions ledQueues,
         TransactionLayer transactions,
         BackupLayer backups,
+        DeadLetterWriter deadLetters,
         RequestObserver observer) {
     static ApplicationLayer of(
             BrokerContext context,
@@ -150,6 +158,22 @@ record ApplicationLayer(
         var classicGroups = new ClassicGroupApi(groups, metadata, clock, access, interception);
         var faults = context.faults().api(brokerId, access);
         var backups = BackupLayer.of(context, metadata, replication, machines, control, controller, access);
+        var delivery = new DeliveryDependencies(
+                context.identity(),
+                metadata,
+                queueResolver,
+                partitions,
+                leaders::version,
+                new QueueDeliveryClient(context.identity().clusterId(), control.forwarding),
+                clock,
+                threads.control(),
+                new FairExecutor(threads.responses()),
+                new FairExecutor(threads.validation()),
+                context.wallClock(),
+                group -> ProducePolicy.of(metadata.image(), group, machines.topicDefaults, replication::batchLimit));
+        var queues = new QueueApi(delivery, access, quotas);
+        var deadLetters = new DeadLetterWriter(delivery, memory);
+        machines.writeDeadLettersWith(deadLetters);
         var api = new BrokerApi(
                 context.identity(),
                 new ProduceApi(
@@ -169,6 +193,8 @@ record ApplicationLayer(
                                 metadata, partitions, access, quotas, interception, clock, threads.control()),
                         control.shareSessions),
                 new SearchApi(metadata, partitions, fetch, access, threads.searches(), clock),
+                queues,
+                new RedriveApi(delivery, queues, queueAdmin, access),
                 new ReplicaSelector(metadata::image, settings.selectsReplicasByRack()),
                 groupApi,
                 classicGroups,
@@ -235,6 +261,6 @@ record ApplicationLayer(
                 new RelayClient(context.identity().clusterId(), control.relayChannels),
                 new MaintenanceApi(controller, control.recovery, leaders, access));
         return new ApplicationLayer(
-                api, memory, positions, groupTypes, activity, ledQueues, transactions, backups, observer);
+                api, memory, positions, groupTypes, activity, ledQueues, transactions, backups, deadLetters, observer);
     }
 }

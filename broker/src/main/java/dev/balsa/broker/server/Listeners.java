@@ -1,10 +1,12 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.memory.ClientMemory;
+import dev.balsa.broker.api.queue.QueueApi;
 import dev.balsa.broker.grpc.ClientListeners;
 import dev.balsa.broker.grpc.ClientServices;
 import dev.balsa.broker.grpc.LocalServer;
 import dev.balsa.broker.grpc.MaintenanceService;
+import dev.balsa.broker.grpc.QueueDeliveryService;
 import dev.balsa.broker.grpc.RequestTracers;
 import dev.balsa.broker.grpc.limits.ClientConnections;
 import dev.balsa.broker.grpc.limits.RequestDecoder;
@@ -65,7 +67,10 @@ final class Listeners {
                 layer.observer(),
                 context.clock());
         clientServer = bindClientServer(control, layer, services);
-        context.resources().onClose("client listener", () -> drain(replication.host));
+        context.resources()
+                .onClose(
+                        "client listener",
+                        () -> drain(replication.host, layer.api().queues()));
     }
 
     Endpoint clientEndpoint() {
@@ -112,6 +117,8 @@ final class Listeners {
         control.peerServices.forEach(builder::addService);
         layer.backups().peerServices().forEach(builder::addService);
         builder.intercept(control.callers);
+        builder.addService(ClientListeners.forwarded(
+                QueueDeliveryService.of(context.identity(), layer.api().queues(), layer.deadLetters()), connections));
         clientServices.forEach(service -> builder.addService(ClientListeners.forwarded(service, connections)));
         return GrpcServers.bind(context.faults().peers(builder), "peer.listener", endpoint);
     }
@@ -138,10 +145,11 @@ final class Listeners {
         return GrpcServers.bind(context.faults().clients(builder), "listener", endpoint);
     }
 
-    private void drain(MultiRaftHost host) throws InterruptedException {
+    private void drain(MultiRaftHost host, QueueApi queues) throws InterruptedException {
         readiness.shutdown();
         local.shutDown();
         clientServer.shutdown();
+        queues.stop();
         // Stop the replicas while responses can still be sent, so that uncommitted requests fail promptly.
         host.close();
         if (!clientServer.awaitTermination(settings.shutdownTimeout().toMillis(), TimeUnit.MILLISECONDS)) {

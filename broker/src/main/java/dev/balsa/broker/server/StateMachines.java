@@ -40,6 +40,7 @@ import dev.balsa.broker.partition.produce.PartitionBudgets;
 import dev.balsa.broker.partition.produce.ProducePolicy;
 import dev.balsa.broker.partition.producerstate.ProducerExpiry;
 import dev.balsa.broker.partition.producerstate.StoredProducers;
+import dev.balsa.broker.partition.queue.DeadLetterSink;
 import dev.balsa.broker.partition.queue.MetadataQueuePolicies;
 import dev.balsa.broker.partition.queue.QueueDependencies;
 import dev.balsa.broker.partition.queue.QueueMemory;
@@ -98,6 +99,10 @@ final class StateMachines {
     /** Replicas start before the connections to other brokers exist. Until then markers fail, and are retried. */
     private volatile MarkerSender markers = deliveries -> Collections.nCopies(
             deliveries.size(), Futures.failed(Failure.of(ErrorReason.NO_LEADER, "the broker is starting")));
+
+    /** Likewise. */
+    private volatile DeadLetterSink deadLetters =
+            _ -> Futures.failed(Failure.of(ErrorReason.NO_LEADER, "the broker is starting"));
 
     private volatile boolean caughtUp;
     private volatile List<ReplicaId> controllerVoters = List.of();
@@ -200,6 +205,10 @@ final class StateMachines {
         return limits;
     }
 
+    void writeDeadLettersWith(DeadLetterSink sink) {
+        deadLetters = sink;
+    }
+
     void sendMarkersWith(MarkerSender sender) {
         markers = sender;
     }
@@ -229,9 +238,7 @@ final class StateMachines {
                 cleaner,
                 uploads,
                 new QueueDependencies(
-                        new MetadataQueuePolicies(metadata),
-                        QueueDependencies.none().deadLetters(),
-                        queueMemory));
+                        new MetadataQueuePolicies(metadata), letter -> deadLetters.write(letter), queueMemory));
     }
 
     private LogCleaner startCleaner() {

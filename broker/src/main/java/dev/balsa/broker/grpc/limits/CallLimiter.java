@@ -7,6 +7,7 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.SearchServiceGrpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -31,7 +32,7 @@ public final class CallLimiter implements ServerInterceptor {
 
     private final Set<String> hot;
 
-    /** @param hot services whose requests are parsed on network threads; all others queue for a worker */
+    /** @param hot the services and methods whose requests are parsed on network threads; all others queue for a worker */
     public CallLimiter(Set<String> hot) {
         this.hot = hot;
     }
@@ -47,10 +48,15 @@ public final class CallLimiter implements ServerInterceptor {
             return new ServerCall.Listener<>() {};
         }
         call.setOnReadyThreshold(READY_THRESHOLD_BYTES);
-        if (!hot.contains(String.valueOf(method.getServiceName()))) {
+        if (!includes(hot, method)) {
             tracer.parseLater();
         }
         return next.startCall(call, headers);
+    }
+
+    /** Whether the names include that of the method or of its service. */
+    public static boolean includes(Set<String> names, MethodDescriptor<?, ?> method) {
+        return names.contains(String.valueOf(method.getServiceName())) || names.contains(method.getFullMethodName());
     }
 
     private static MemoryAccount.Priority priority(MethodDescriptor<?, ?> method) {
@@ -59,6 +65,7 @@ public final class CallLimiter implements ServerInterceptor {
             return MemoryAccount.Priority.HEARTBEAT;
         }
         boolean waits = name.equals(FetchServiceGrpc.getFetchMethod().getFullMethodName())
+                || name.equals(QueueServiceGrpc.getReceiveMethod().getFullMethodName())
                 || SearchServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                 || (method.getType() != MethodDescriptor.MethodType.UNARY
                         && !ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName()));

@@ -5,8 +5,10 @@ import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.BatchLimit;
+import dev.balsa.proto.internal.v1.QueueDeliveryServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
@@ -21,6 +23,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Parses the requests of one method, but only after {@link RequestScanner} has accepted them and their decoded size
@@ -38,6 +41,11 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
 
     /** A request up to this multiple of the batch limit is parsed, so that each of its writes gets its own result. */
     private static final int MAX_PARSED_BATCHES = 4;
+
+    private static final Set<String> RETURNING_RECORDS = Set.of(
+            FetchServiceGrpc.getFetchMethod().getFullMethodName(),
+            QueueServiceGrpc.getReceiveMethod().getFullMethodName(),
+            QueueDeliveryServiceGrpc.getAcquireRecordsMethod().getFullMethodName());
 
     /** gRPC keeps the stream open until the listener returns. */
     private static final MethodDescriptor.Marshaller<InputStream> UNPARSED = new MethodDescriptor.Marshaller<>() {
@@ -70,6 +78,7 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
         isProduce = ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
         isFetch = FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
         hasBatches = isProduce
+                || QueueDeliveryServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                 || method.getFullMethodName()
                         .equals(TransactionServiceGrpc.getWriteTransactionMethod()
                                 .getFullMethodName());
@@ -97,10 +106,9 @@ public final class RequestDecoder<Q, R> implements ServerCallHandler<InputStream
     @Override
     public ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, R> unparsed, Metadata headers) {
         CallTracer tracer = CallTracer.current();
-        // Fetch charges its records as it reads them, and streams apply backpressure.
+        // Records are charged as they are read, and streams apply backpressure.
         boolean chargesResponse = method.getType() == MethodDescriptor.MethodType.UNARY
-                && !method.getFullMethodName()
-                        .equals(FetchServiceGrpc.getFetchMethod().getFullMethodName());
+                && !RETURNING_RECORDS.contains(method.getFullMethodName());
         LimitedCall<Q, R> call = new LimitedCall<>(unparsed, method, tracer, chargesResponse);
         return new Requests(call, handler.startCall(call, headers), tracer);
     }

@@ -5,8 +5,10 @@ import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.proto.internal.v1.ControllerServiceGrpc;
 import dev.balsa.proto.internal.v1.DiscoveryServiceGrpc;
 import dev.balsa.proto.internal.v1.PeerServiceGrpc;
+import dev.balsa.proto.internal.v1.QueueDeliveryServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -36,7 +38,7 @@ public final class PeerListeners {
 
     /**
      * @param tls null for plaintext
-     * @param executor runs all handlers except those of the Raft streams, produce, fetch, probes and broker
+     * @param executor runs all handlers except those of the Raft streams, the data path, probes and broker
      *     heartbeats, which only decode and enqueue
      */
     public static NettyServerBuilder builder(
@@ -78,6 +80,9 @@ public final class PeerListeners {
             boolean isNonBlocking = method.getFullMethodName().equals(RAFT_STREAM_METHOD)
                     || method.getFullMethodName().equals(HEARTBEAT_METHOD)
                     || DiscoveryServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+                    || method.getFullMethodName()
+                            .equals(QueueServiceGrpc.getAcknowledgeMethod().getFullMethodName())
+                    || QueueDeliveryServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                     || ProduceServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
                     || FetchServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
             return isNonBlocking ? Runnable::run : null;

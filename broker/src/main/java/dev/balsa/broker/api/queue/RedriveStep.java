@@ -1,0 +1,173 @@
+package dev.balsa.broker.api.queue;
+
+import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.broker.api.CommonMessages;
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.metadata.PartitionId;
+import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.common.record.BatchRecord;
+import dev.balsa.proto.v1.AckLevel;
+import dev.balsa.proto.v1.AcknowledgeRequest;
+import dev.balsa.proto.v1.AcknowledgeType;
+import dev.balsa.proto.v1.Delivery;
+import dev.balsa.proto.v1.ProduceRequest;
+import dev.balsa.proto.v1.Record;
+import dev.balsa.proto.v1.RedriveQueueResponse;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Sends back the dead letters of one acquisition, accepts those that are committed, and gives back the others. */
+final class RedriveStep {
+    private final DeliveryDependencies shared;
+    private final QueueApi queues;
+    private final RequestContext context;
+    private final QueueRoute route;
+    private final RedriveQueueResponse.Builder counts;
+    private final Set<String> finishedReceipts = new LinkedHashSet<>();
+    private @Nullable Failure failure;
+
+    RedriveStep(
+            DeliveryDependencies shared,
+            QueueApi queues,
+            RequestContext context,
+            QueueRoute route,
+            RedriveQueueResponse.Builder counts) {
+        this.shared = shared;
+        this.queues = queues;
+        this.context = context;
+        this.route = route;
+        this.counts = counts;
+    }
+
+    /** Completes with whether any letter was finished. */
+    CompletableFuture<Boolean> run(List<Delivery> letters, long endOffset, RedriveApi.Producer producer) {
+        // Stale metadata must not make a letter look forged.
+        return shared.resolver()
+                .catchUp()
+                .thenComposeAsync(
+                        image -> Futures.attempt(() -> produce(byOrigin(image, letters, endOffset), producer)),
+                        shared.encoding().forConnectionOf(context.memory()))
+                .exceptionally(thrown -> {
+                    failure = Futures.failure(thrown);
+                    return null;
+                })
+                .thenCompose(_ -> settle(letters))
+                .thenCompose(_ -> failure == null
+                        ? CompletableFuture.completedFuture(!finishedReceipts.isEmpty())
+                        : Futures.failed(failure));
+    }
+
+    private Map<PartitionId, List<Delivery>> byOrigin(MetadataImage image, List<Delivery> letters, long endOffset) {
+        Map<PartitionId, List<Delivery>> origins = new LinkedHashMap<>();
+        for (Delivery letter : letters) {
+            if (letter.getRecord().getOffset() >= endOffset) {
+                break;
+            }
+            PartitionId origin = origin(image, letter.getRecord());
+            if (origin == null) {
+                finishedReceipts.add(letter.getReceipt());
+                counts.setSkipped(counts.getSkipped() + 1);
+            } else {
+                origins.computeIfAbsent(origin, _ -> new ArrayList<>()).add(letter);
+            }
+        }
+        return origins;
+    }
+
+    /** Whoever may write to the dead-letter topic can forge headers, so they may name only the group's own queues. */
+    private @Nullable PartitionId origin(MetadataImage image, Record letter) {
+        TopicImage topic = image.topic(DeadLetterHeaders.value(letter, DeadLetterHeaders.TOPIC));
+        String partition = DeadLetterHeaders.value(letter, DeadLetterHeaders.PARTITION);
+        if (topic == null
+                || topic.name().equals(route.topic())
+                || !DeadLetterHeaders.value(letter, DeadLetterHeaders.GROUP).equals(route.group())
+                || image.queues().get(route.group(), topic.id()) == null
+                || !partition.matches("[0-9]{1,9}")) {
+            return null;
+        }
+        // The topic may have been created again with fewer partitions.
+        return new PartitionId(
+                topic.name(), Integer.parseInt(partition) % topic.partitions().size());
+    }
+
+    private CompletableFuture<Void> produce(Map<PartitionId, List<Delivery>> origins, RedriveApi.Producer producer)
+            throws FailureException {
+        if (origins.isEmpty()) {
+            return CompletableFuture.allOf();
+        }
+        ProduceRequest.Builder request = ProduceRequest.newBuilder().setAcks(AckLevel.ACK_LEVEL_QUORUM);
+        List<List<Delivery>> batches = new ArrayList<>();
+        for (var origin : origins.entrySet()) {
+            RecordPacker packer = shared.packer(origin.getKey());
+            for (List<Delivery> batch : packer.divide(origin.getValue(), RedriveStep::original)) {
+                batches.add(batch);
+                request.addWritesBuilder()
+                        .setTarget(CommonMessages.target(origin.getKey()))
+                        .setEncodedBatch(UnsafeByteOperations.unsafeWrap(packer.encode(
+                                batch.stream().map(RedriveStep::original).toList())));
+            }
+        }
+        return producer.produce(request.build()).thenAccept(results -> {
+            for (int i = 0; i < results.size(); i++) {
+                List<Delivery> batch = batches.get(i);
+                results.get(i)
+                        .match(
+                                _ -> {
+                                    batch.forEach(letter -> finishedReceipts.add(letter.getReceipt()));
+                                    counts.setRedriven(counts.getRedriven() + batch.size());
+                                },
+                                cause -> onRefused(batch.getFirst(), cause));
+            }
+        });
+    }
+
+    private static BatchRecord original(Delivery letter) {
+        Record record = letter.getRecord();
+        return new BatchRecord(
+                record.getOffset(),
+                record.getTimestampMs(),
+                record.getHasKey() ? record.getKey().asReadOnlyByteBuffer() : null,
+                record.getNullValue() ? null : record.getValue().asReadOnlyByteBuffer(),
+                record.getHeadersList().stream()
+                        .filter(header -> !DeadLetterHeaders.isReserved(header.getKey()))
+                        .map(header -> new BatchRecord.Header(
+                                header.getKey(),
+                                header.getNullValue() ? null : header.getValue().asReadOnlyByteBuffer()))
+                        .toList());
+    }
+
+    private void onRefused(Delivery first, Failure cause) {
+        if (failure == null) {
+            failure = Failure.of(
+                    cause.reason(),
+                    "cannot send back the dead letters from offset "
+                            + first.getRecord().getOffset() + " of "
+                            + new PartitionId(route.topic(), first.getPartition()) + ": " + cause.message()
+                            + (cause.reason().isRetriable()
+                                    ? ""
+                                    : "; or skip them with `balsa queue reset` on the dead-letter topic"));
+        }
+    }
+
+    private CompletableFuture<Void> settle(List<Delivery> letters) {
+        AcknowledgeRequest.Builder request = AcknowledgeRequest.newBuilder().setGroup(route.group());
+        finishedReceipts.forEach(receipt -> request.addAcknowledgementsBuilder()
+                .setReceipt(receipt)
+                .setType(AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT));
+        List<Delivery> others = letters.stream()
+                .filter(letter -> !finishedReceipts.contains(letter.getReceipt()))
+                .toList();
+        // A letter whose acknowledgement fails stays unfinished, so a later step sends it again.
+        return CompletableFuture.allOf(queues.acknowledge(context, request.build()), route.undo(others, true));
+    }
+}

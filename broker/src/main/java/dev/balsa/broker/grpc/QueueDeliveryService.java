@@ -1,0 +1,57 @@
+package dev.balsa.broker.grpc;
+
+import dev.balsa.broker.api.BrokerIdentity;
+import dev.balsa.broker.api.CommonMessages;
+import dev.balsa.broker.api.queue.DeadLetterWriter;
+import dev.balsa.broker.api.queue.Demand;
+import dev.balsa.broker.api.queue.QueueApi;
+import dev.balsa.common.net.ByteStrings;
+import dev.balsa.proto.internal.v1.AcquireRecordsResponse;
+import dev.balsa.proto.internal.v1.AppendDeadLettersResponse;
+import dev.balsa.proto.internal.v1.QueueDeliveryServiceGrpc;
+import dev.balsa.proto.internal.v1.UndoDeliveriesResponse;
+import dev.balsa.proto.internal.v1.WatchQueueResponse;
+import io.grpc.ServerServiceDefinition;
+import java.util.OptionalInt;
+
+/** Serves the queue calls of other brokers. Like forwarded client calls, they have a principal and a memory account. */
+public final class QueueDeliveryService {
+    private QueueDeliveryService() {}
+
+    /** Returns the service, for the peer listener only. */
+    public static ServerServiceDefinition of(BrokerIdentity identity, QueueApi api, DeadLetterWriter deadLetters) {
+        return new ServiceBuilder(QueueDeliveryServiceGrpc.getServiceDescriptor(), identity)
+                .add(
+                        QueueDeliveryServiceGrpc.getAcquireRecordsMethod(),
+                        (call, request) -> api.acquireForPeer(
+                                        request.getQueueId(),
+                                        request.hasPartition()
+                                                ? OptionalInt.of(request.getPartition())
+                                                : OptionalInt.empty(),
+                                        new Demand(
+                                                call,
+                                                request.getMaxRecords(),
+                                                request.getMaxBytes(),
+                                                request.getLongPoll()))
+                                .thenApply(records -> AcquireRecordsResponse.newBuilder()
+                                        .setRecords(records)
+                                        .build()))
+                .add(
+                        QueueDeliveryServiceGrpc.getWatchQueueMethod(),
+                        (call, request) -> api.watchForPeer(call, request.getQueueId(), request.getWaitMs())
+                                .thenApply(_ -> WatchQueueResponse.getDefaultInstance()))
+                .add(
+                        QueueDeliveryServiceGrpc.getUndoDeliveriesMethod(),
+                        (_, request) -> api.undoForPeer(request.getQueueId(), request.getDeliveriesList())
+                                .thenApply(_ -> UndoDeliveriesResponse.getDefaultInstance()))
+                .add(
+                        QueueDeliveryServiceGrpc.getAppendDeadLettersMethod(),
+                        (_, request) -> deadLetters
+                                .append(
+                                        CommonMessages.partition(request.getTarget()),
+                                        ByteStrings.view(request.getBatch()),
+                                        request.getAllowanceBytes())
+                                .thenApply(_ -> AppendDeadLettersResponse.getDefaultInstance()))
+                .build();
+    }
+}
