@@ -171,7 +171,7 @@ record ApplicationLayer(
                 new FairExecutor(threads.validation()),
                 context.wallClock(),
                 group -> ProducePolicy.of(metadata.image(), group, machines.topicDefaults, replication::batchLimit));
-        var queues = new QueueApi(delivery, access, quotas);
+        var queues = new QueueApi(delivery, access, quotas, interception);
         var deadLetters = new DeadLetterWriter(delivery, memory);
         machines.writeDeadLettersWith(deadLetters);
         var api = new BrokerApi(

@@ -8,6 +8,7 @@ import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.access.AccessControl;
 import dev.balsa.broker.api.access.AccessWatch;
 import dev.balsa.broker.api.access.Quotas;
+import dev.balsa.broker.api.intercept.Interception;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.security.access.AclOperation;
@@ -38,12 +39,15 @@ public final class QueueApi {
     private final AccessControl accessControl;
     private final Quotas quotas;
     private final QueueRoutes routes;
+    private final InterceptedQueueCalls intercepted;
 
-    public QueueApi(DeliveryDependencies shared, AccessControl accessControl, Quotas quotas) {
+    public QueueApi(
+            DeliveryDependencies shared, AccessControl accessControl, Quotas quotas, Interception interception) {
         this.shared = shared;
         this.accessControl = accessControl;
         this.quotas = quotas;
         routes = new QueueRoutes(shared);
+        intercepted = new InterceptedQueueCalls(interception, shared);
     }
 
     /**
@@ -51,6 +55,10 @@ public final class QueueApi {
      * with {@code THROTTLED} if the caller exceeds its fetch quota for the whole wait.
      */
     public CompletableFuture<ReceiveResponse> receive(RequestContext context, ReceiveRequest request) {
+        return intercepted.receive(context, request, () -> serveReceive(context, request));
+    }
+
+    private CompletableFuture<ReceiveResponse> serveReceive(RequestContext context, ReceiveRequest request) {
         return accessControl.serve(context, access -> {
             mayRead(request.getGroup(), request.getTopic()).verify(access);
             Failures.checkRange("max_records", request.getMaxRecords(), 0, MAX_RECORDS);
@@ -124,6 +132,10 @@ public final class QueueApi {
 
     /** Returns one result per acknowledgement. Fails as a whole only if the request is too large or the group denied. */
     public CompletableFuture<AcknowledgeResponse> acknowledge(RequestContext context, AcknowledgeRequest request) {
+        return intercepted.acknowledge(context, request, () -> serveAcknowledge(context, request));
+    }
+
+    CompletableFuture<AcknowledgeResponse> serveAcknowledge(RequestContext context, AcknowledgeRequest request) {
         return accessControl.serve(context, access -> {
             access.require(AclOperation.READ, Resource.group(request.getGroup()));
             Failures.checkRange("the number of acknowledgements", request.getAcknowledgementsCount(), 0, MAX_RECORDS);

@@ -168,6 +168,6 @@ final class RedriveStep {
                 .filter(letter -> !finishedReceipts.contains(letter.getReceipt()))
                 .toList();
         // A letter whose acknowledgement fails stays unfinished, so a later step sends it again.
-        return CompletableFuture.allOf(queues.acknowledge(context, request.build()), route.undo(others, true));
+        return CompletableFuture.allOf(queues.serveAcknowledge(context, request.build()), route.undo(others, true));
     }
 }

@@ -1,0 +1,63 @@
+package dev.balsa.broker.api.queue;
+
+import dev.balsa.broker.api.Futures;
+import dev.balsa.broker.api.RequestContext;
+import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
+import dev.balsa.broker.api.intercept.Interception;
+import dev.balsa.broker.error.FailureException;
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.proto.v1.AcknowledgeRequest;
+import dev.balsa.proto.v1.AcknowledgeResponse;
+import dev.balsa.proto.v1.AcknowledgeResult;
+import dev.balsa.proto.v1.AcknowledgeType;
+import dev.balsa.proto.v1.ReceiveRequest;
+import dev.balsa.proto.v1.ReceiveResponse;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Shows Receive and Acknowledge calls to the interceptor of the broker that the client has called. */
+record InterceptedQueueCalls(Interception interception, DeliveryDependencies shared) {
+    CompletableFuture<ReceiveResponse> receive(
+            RequestContext context, ReceiveRequest request, Futures.Start<ReceiveResponse> serve) {
+        if (!interception.isEnabled()) {
+            return Futures.attempt(serve);
+        }
+        return interception
+                .begin(context, Operation.RECEIVE, List.of(request.getTopic()), request.getGroup(), "", 0)
+                .around(serve, response -> response.getDeliveriesCount() == 0 ? null : List.of());
+    }
+
+    CompletableFuture<AcknowledgeResponse> acknowledge(
+            RequestContext context, AcknowledgeRequest request, Futures.Start<AcknowledgeResponse> serve) {
+        if (!interception.isEnabled()
+                || Interception.isForwarded(context)
+                || request.getAcknowledgementsList().stream()
+                        .allMatch(each -> each.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW)) {
+            return Futures.attempt(serve);
+        }
+        Receipts receipts = shared.receipts(request.getGroup());
+        List<String> topics = request.getAcknowledgementsList().stream()
+                .flatMap(each -> topic(receipts, each.getReceipt()).stream())
+                .toList();
+        return interception
+                .begin(context, Operation.ACKNOWLEDGE, topics, request.getGroup(), "", 0)
+                .around(
+                        serve,
+                        response -> response.getResultsList().stream().allMatch(AcknowledgeResult::hasError)
+                                ? null
+                                : List.of());
+    }
+
+    private Optional<String> topic(Receipts receipts, String receipt) {
+        MetadataImage image = shared.metadata().image();
+        try {
+            return Optional.ofNullable(
+                            image.queues().get(receipts.decode(receipt).queueId()))
+                    .map(queue -> image.topicNames().get(queue.topicId()));
+        } catch (FailureException e) {
+            // The response reports the malformed receipt.
+            return Optional.empty();
+        }
+    }
+}
