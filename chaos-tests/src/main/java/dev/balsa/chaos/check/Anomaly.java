@@ -43,6 +43,8 @@ public enum Anomaly {
             "every replica of a compacted partition holds the latest value of each key and no deleted key"),
     EARLY_TOMBSTONE_REMOVAL("early-tombstone-removal", "a tombstone stays readable for delete.retention.ms"),
     WRONG_BACKUP("wrong-backup", "a backup verifies, and restores one consistent cut of the original"),
+    WRONG_DELIVERY(
+            "wrong-delivery", "a queue locks each record and key for one consumer, and finishes every record once"),
     NONLINEAR_REGISTER("nonlinear-register", "metadata reads and writes are linearizable"),
     TWO_LEADERS("two-leaders", "a term has one leader"),
     FALSE_HEALTH("false-health", "a cluster that reports itself healthy survives the loss of any one broker"),

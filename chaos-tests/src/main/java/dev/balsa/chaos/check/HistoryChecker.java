@@ -105,6 +105,7 @@ public final class HistoryChecker {
                 new WrongKey(),
                 new EarlyTombstoneRemoval(),
                 new WrongBackup(),
+                new WrongDelivery(),
                 new NonlinearRegister(historyIndex),
                 new TwoLeaders(),
                 new FalseHealth(),

@@ -102,6 +102,7 @@ final class HistoryIndex {
                     HistoryEvent.HealthChecked _,
                     HistoryEvent.KeysChecked _,
                     HistoryEvent.BackupChecked _,
+                    HistoryEvent.QueueChecked _,
                     HistoryEvent.TombstonesChecked _,
                     HistoryEvent.Note _ -> {}
         }

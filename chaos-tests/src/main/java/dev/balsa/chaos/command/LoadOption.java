@@ -17,7 +17,7 @@ final class LoadOption {
             paramLabel = "NAME,...",
             split = ",",
             description =
-                    "Workloads to run, see balsa chaos list (default: all but membership, compaction, idle, kafka, appends, tiering and backups).")
+                    "Workloads to run, see balsa chaos list (default: all but membership, compaction, idle, kafka, appends, tiering, backups and queues).")
     private List<String> names = new ArrayList<>();
 
     /** @throws CommandFailure if a workload name is unknown */

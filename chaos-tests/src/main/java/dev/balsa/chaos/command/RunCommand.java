@@ -154,9 +154,9 @@ final class RunCommand implements Callable<Integer> {
         requireInRange("--network", network, 1, 249);
         requireInRange("--tries", tries, 0, 1_000);
         requireInRange("--try-minutes", tryMinutes, 1, 1_440);
-        if (secure && load.kinds().contains(LoadKind.KAFKA)) {
+        if (secure && load.kinds().stream().anyMatch(LoadKind::usesKafkaListener)) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "the workload kafka cannot log in", "another --load, or no --secure");
+                    ExitCode.USAGE, "the workloads kafka and queues cannot log in", "another --load, or no --secure");
         }
         Plan plan = plan(load.kinds());
         Path directory = (output != null ? output : Path.of("chaos-" + plan.seed())).toAbsolutePath();

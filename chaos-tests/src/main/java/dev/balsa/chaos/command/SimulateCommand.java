@@ -112,9 +112,9 @@ final class SimulateCommand implements Callable<Integer> {
 
     @Option(
             names = "--load",
-            paramLabel = "raw|transactions|compaction|idle|tiering|backups",
+            paramLabel = "raw|transactions|compaction|idle|tiering|backups|queues",
             description =
-                    "With --cluster: run one workload at a high rate: produce, fetch and groups; transactions; compacted topics; or idle partitions. With tiering or backups, every seed of the random mix has that feature.")
+                    "With --cluster: run one workload at a high rate: produce, fetch and groups; transactions; compacted topics; or idle partitions. With tiering, backups or queues, every seed of the random mix has that feature.")
     private @Nullable String load;
 
     @Option(
@@ -145,11 +145,9 @@ final class SimulateCommand implements Callable<Integer> {
                         || load.equals(LoadKind.TRANSACTIONS.text())
                         || load.equals(LoadKind.COMPACTION.text())
                         || load.equals(LoadKind.IDLE.text())
-                        || usesObjectStore(),
-                "--load must be raw, transactions, compaction, idle, tiering or backups, or omitted for a random mix");
-        require(
-                !operatorFaults || !usesObjectStore(),
-                "--load " + load + " draws its own faults; omit --operator-faults");
+                        || isRandomMix(),
+                "--load must be raw, transactions, compaction, idle, tiering, backups or queues, or omitted for a random mix");
+        require(!operatorFaults || !isRandomMix(), "--load " + load + " draws its own faults; omit --operator-faults");
         require(
                 !membership || (wholeClusters && !operatorFaults && load == null),
                 "--membership needs --cluster, without --operator-faults or --load");
@@ -204,9 +202,11 @@ final class SimulateCommand implements Callable<Integer> {
                 : simulator.replay(replayed, faults == null ? null : ids(faults), history);
     }
 
-    private boolean usesObjectStore() {
+    private boolean isRandomMix() {
         return load != null
-                && LoadKind.ofText(load).filter(LoadKind::usesObjectStore).isPresent();
+                && LoadKind.ofText(load)
+                        .filter(kind -> kind.usesObjectStore() || kind == LoadKind.QUEUES)
+                        .isPresent();
     }
 
     private SimulatedOptions clusterOptions() {
@@ -214,7 +214,7 @@ final class SimulateCommand implements Callable<Integer> {
             return SimulatedOptions.SWARM;
         }
         SimulatedOptions fixed = operatorFaults ? SimulatedOptions.OPERATOR_FAULTS : SimulatedOptions.DEFAULT;
-        return (usesObjectStore() ? SimulatedOptions.SWARM : fixed)
+        return (isRandomMix() ? SimulatedOptions.SWARM : fixed)
                 .withMembership(membership)
                 .withLoad(load == null ? LoadKind.RAW : LoadKind.ofText(load).orElseThrow());
     }

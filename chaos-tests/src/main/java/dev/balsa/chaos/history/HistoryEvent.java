@@ -192,6 +192,13 @@ public sealed interface HistoryEvent {
     record BackupChecked(
             String backup, String subject, @IfAbsent("[]") List<String> wrong) implements HistoryEvent {}
 
+    /**
+     * A queue was compared with what its consumers have seen.
+     *
+     * @param wrong one description for each violation
+     */
+    record QueueChecked(String group, @IfAbsent("[]") List<String> wrong) implements HistoryEvent {}
+
     /** Free text that the checkers ignore. */
     record Note(String text, @IfAbsent("null") @Nullable Integer broker) implements HistoryEvent {}
 }

@@ -46,6 +46,7 @@ final class HistoryJson {
             Map.entry("health", HistoryEvent.HealthChecked.class),
             Map.entry("keys", HistoryEvent.KeysChecked.class),
             Map.entry("backup", HistoryEvent.BackupChecked.class),
+            Map.entry("queue", HistoryEvent.QueueChecked.class),
             Map.entry("tombstones", HistoryEvent.TombstonesChecked.class),
             Map.entry("note", HistoryEvent.Note.class));
 

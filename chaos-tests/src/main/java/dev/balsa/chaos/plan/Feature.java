@@ -43,7 +43,8 @@ public enum Feature {
     /** Only with tiering or backups. */
     STORE_FAULTS(0.7),
     /** Only with backups. */
-    CLUSTER_RESTORE(0.4);
+    CLUSTER_RESTORE(0.4),
+    QUEUES(0.3);
 
     private final double probability;
 
@@ -62,7 +63,7 @@ public enum Feature {
         List<Feature> candidates = new ArrayList<>(EnumSet.range(PRODUCE, STRAY_COPY));
         random.shuffle(candidates);
         // Last, so that they do not change which other features a seed draws.
-        candidates.addAll(EnumSet.range(TIERING, CLUSTER_RESTORE));
+        candidates.addAll(EnumSet.range(TIERING, QUEUES));
         Set<Feature> drawn = EnumSet.noneOf(Feature.class);
         drawn.addAll(required);
         for (Feature candidate : candidates) {
@@ -92,7 +93,7 @@ public enum Feature {
             // It may lose acknowledged writes and quarantine intact data, which the checkers of these do not excuse.
             case UNWITNESSED_ROLLBACK ->
                 other.deletesRecords()
-                        || EnumSet.of(CLASSIC_GROUPS, TRANSACTIONS, COMPACTION, MEMBERSHIP, STRAY_COPY, BACKUPS)
+                        || EnumSet.of(CLASSIC_GROUPS, TRANSACTIONS, COMPACTION, MEMBERSHIP, STRAY_COPY, BACKUPS, QUEUES)
                                 .contains(other);
             default -> false;
         };

@@ -99,7 +99,7 @@ public final class ChaosRun {
 
     private void run(LabCluster cluster, HistoryWriter history) throws IOException, InterruptedException {
         progress.accept("starting " + options.lab().brokers() + " brokers");
-        if (options.loads().contains(LoadKind.KAFKA)) {
+        if (options.loads().stream().anyMatch(LoadKind::usesKafkaListener)) {
             cluster.enableKafkaListeners();
         }
         if (options.loads().stream().anyMatch(LoadKind::usesObjectStore)) {

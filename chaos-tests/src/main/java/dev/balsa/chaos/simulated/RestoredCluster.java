@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** A new cluster of another size on the same store. It restores a whole backup while its brokers and the store fail. */
 final class RestoredCluster {
@@ -67,7 +68,7 @@ final class RestoredCluster {
     }
 
     /** Runs the restore, checks it, and returns the restored metadata. */
-    MetadataImage restore(String backupId) {
+    MetadataImage restore(String backupId, @Nullable SimulatedQueues queues) {
         machines.forEach(SimulatedMachine::start);
         waiter.until(
                 INVARIANT,
@@ -108,6 +109,9 @@ final class RestoredCluster {
                 .filter(source -> image.topic(source.topic().topic()) != null)
                 .forEach(source ->
                         run(check, done -> check.topic(source, source.topic().topic(), done)));
+        if (queues != null) {
+            queues.auditRestore(context, load, backupId);
+        }
         ServiceProbe probe = ServiceProbe.start(context);
         waiter.until(INVARIANT, probe::isDone, probe::lastFailure);
         awaitHealth(operator);

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Runs the backup workload in a simulated cluster. */
 final class SimulatedBackups {
@@ -73,9 +74,10 @@ final class SimulatedBackups {
         processes.forEach(SimulatedClientProcess::stop);
     }
 
-    void restoreIntoNewCluster() {
+    void restoreIntoNewCluster(@Nullable SimulatedQueues queues) {
         String backupId = context.world().random("restored-backup").pick(operator.backupIds());
-        Settings restored = Settings.of(new RestoredCluster(context, machines.getFirst(), load).restore(backupId));
+        Settings restored =
+                Settings.of(new RestoredCluster(context, machines.getFirst(), load).restore(backupId, queues));
         if (!settings.getOrDefault(backupId, Set.of()).contains(restored)) {
             throw new InvariantViolation(
                     "cluster-restore", "The restore has " + restored + ", not one of " + settings.get(backupId));

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param faultsMs simulated duration of the fault phase
  * @param operatorFaults number of operator faults; if positive, brokers also crash during bootstrap
  * @param load the workload: {@code RAW}, {@code TRANSACTIONS}, {@code COMPACTION} or {@code IDLE}; with {@code swarm},
- *     {@code TIERING} or {@code BACKUPS} adds that feature to every seed
+ *     {@code TIERING}, {@code BACKUPS} or {@code QUEUES} adds that feature to every seed
  * @param membership whether brokers are drained, decommissioned and added again, controllers change and replicas move
  * @param swarm whether each seed draws its own {@link Feature}s, in place of the three options above
  * @param plan the fault plan, or null to generate it from the seed
@@ -64,6 +64,7 @@ public record SimulatedOptions(
             return switch (load) {
                 case TIERING -> Feature.draw(seed, Set.of(Feature.TIERING));
                 case BACKUPS -> Feature.draw(seed, Set.of(Feature.BACKUPS));
+                case QUEUES -> Feature.draw(seed, Set.of(Feature.QUEUES));
                 default -> Feature.draw(seed);
             };
         }

@@ -22,6 +22,7 @@ import dev.balsa.chaos.workload.Coverage;
 import dev.balsa.chaos.workload.FinalCommittedReader;
 import dev.balsa.chaos.workload.FinalKeyReader;
 import dev.balsa.chaos.workload.LoadKind;
+import dev.balsa.chaos.workload.QueueLoad;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.SessionReader;
 import dev.balsa.chaos.workload.TieredTopics;
@@ -122,6 +123,7 @@ public final class SimulatedRun {
     private final Coverage coverage = new Coverage();
     private final Bucket bucket = new Bucket(coverage);
     private final @Nullable BackupLoad backupLoad;
+    private final @Nullable SimulatedQueues queues;
 
     /** The options of the topics that keep their records. */
     private final Map<String, String> topicConfigs;
@@ -163,7 +165,8 @@ public final class SimulatedRun {
                 options.operatorFaults() > 0 || options.membership() ? OPERATOR_SLOWDOWN : 1);
 
         hasCompaction = features.contains(Feature.COMPACTION);
-        topics = topics(context.workload(), features, isSwarm);
+        topics = topics(context.workload(), SimulatedQueues.draw(context, features, coverage), features, isSwarm);
+        queues = features.contains(Feature.QUEUES) ? new SimulatedQueues(context, topics.queues()) : null;
         workload = new SimulatedWorkload(context, topics);
         retention = hasRetention(features) ? new RetentionLoad(context, machines, features) : null;
         if (isSwarm && world.random("balance").chance(0.5)) {
@@ -172,7 +175,7 @@ public final class SimulatedRun {
         if (features.contains(Feature.SEGMENT_COPIES)) {
             machines.forEach(machine -> machine.addOptions(Map.of("replica.copy.min.lag.bytes", "1")));
         }
-        if (hasCompaction || retention != null) {
+        if (hasCompaction || retention != null || queues != null) {
             machines.forEach(machine -> machine.addOptions(CompactionLoad.BROKER_OPTIONS));
         }
         if (features.contains(Feature.FOLLOWER_READS)) {
@@ -213,6 +216,9 @@ public final class SimulatedRun {
         if (hasRetention(features)) {
             RetentionLoad.TOPICS.forEach(topic -> partitions.add(topic + "-0"));
         }
+        if (features.contains(Feature.QUEUES)) {
+            partitions.add(TOPIC + QueueLoad.JOBS_SUFFIX + "-0");
+        }
         // A membership change needs a few seconds with a controller.
         int stretch = options.membership() ? 3 : 1;
         PlanOptions ordinary = new PlanOptions(
@@ -234,12 +240,15 @@ public final class SimulatedRun {
                 : PlanGenerator.generate(seed, ordinary);
     }
 
-    private static Topics topics(WorkloadContext main, Set<Feature> features, boolean isSwarm) {
+    private static Topics topics(WorkloadContext main, QueueLoad queues, Set<Feature> features, boolean isSwarm) {
         List<WorkloadContext> moved = new ArrayList<>(retentionTopics(main, features));
         moved.add(main);
         archive(main, features).ifPresent(moved::add);
+        if (features.contains(Feature.QUEUES)) {
+            moved.add(queues.jobs());
+        }
         WorkloadContext idle = isSwarm ? main.withTopic(TOPIC + "-idle", SWARM_IDLE_PARTITIONS) : main;
-        return new Topics(main, idle, moved, new CompactionLoad(main), MEMBERS);
+        return new Topics(main, idle, moved, new CompactionLoad(main), queues, MEMBERS);
     }
 
     private static List<WorkloadContext> retentionTopics(WorkloadContext main, Set<Feature> features) {
@@ -320,6 +329,9 @@ public final class SimulatedRun {
         } catch (InvariantViolation e) {
             violation = e;
         }
+        if (queues != null) {
+            topics.queues().checkDeliveries();
+        }
         CheckResult checkResult;
         try {
             // An aborted run is checked too: a stuck cluster must not hide a safety violation.
@@ -376,6 +388,9 @@ public final class SimulatedRun {
     }
 
     private void runPhases() {
+        if (queues != null) {
+            queues.setUp(topicConfigs);
+        }
         phase(Phase.QUIET);
         watcherProcess.start(watcher, () -> WATCH_PAUSE_MS * (isSwarm ? 4 : Math.ceilDiv(context.slowdown(), 2)));
         if (isSwarm) {
@@ -480,6 +495,12 @@ public final class SimulatedRun {
                     SETTLE_MS,
                     () -> keyReaders.stream().allMatch(FinalKeyReader::isDone));
         }
+        if (queues != null) {
+            queues.audit();
+            if (retention == null && !hasStore()) {
+                queues.awaitQuiescence(machines);
+            }
+        }
         if (hasStore()) {
             BucketAudit audit =
                     startFinalRead(process -> new BucketAudit(process, context.workload(), bucket, machines));
@@ -489,7 +510,7 @@ public final class SimulatedRun {
             new Waiter(world).until("at-rest", audit::isDone, audit::finding);
         }
         if (features.contains(Feature.CLUSTER_RESTORE)) {
-            backups.orElseThrow().restoreIntoNewCluster();
+            backups.orElseThrow().restoreIntoNewCluster(queues);
         }
         // A returning witness quarantines its intact directory on purpose.
         if (!PlanGenerator.kindsOf(plan).contains(FaultKind.RESTORE_WITHOUT_WITNESS)) {
@@ -509,6 +530,9 @@ public final class SimulatedRun {
         }
         if (hasCompaction) {
             load.add(topics.compaction());
+        }
+        if (queues != null) {
+            load.add(topics.queues().jobs(), topics.queues().isCompacted());
         }
         return new SimulatedBackups(context, machines, load);
     }

@@ -19,7 +19,6 @@ import dev.balsa.proto.v1.ObjectProblem;
 import dev.balsa.proto.v1.RestoreBackupRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.VerifyBackupRequest;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -246,14 +245,5 @@ public final class BackupOperator extends ScriptedClient {
                 response -> await(response.getJob(), check, drop),
                 // The schedule may have deleted the backup, and a compacted topic may be younger than it.
                 on(isLastRound ? this::lastRound : then, ErrorReason.BACKUP_NOT_FOUND, ErrorReason.INVALID_REQUEST));
-    }
-
-    /** Continues after these errors; the request is repeated after any other. */
-    private static Consumer<FailedCall> on(Runnable then, ErrorReason... reasons) {
-        return failure -> {
-            if (Arrays.stream(reasons).anyMatch(failure::is)) {
-                then.run();
-            }
-        };
     }
 }

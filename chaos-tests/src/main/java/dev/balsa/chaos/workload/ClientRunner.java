@@ -31,7 +31,7 @@ final class ClientRunner {
 
     void start() {
         // Kafka's consumers spin at times, and a virtual thread is never preempted.
-        Thread.Builder builder = kind == LoadKind.KAFKA ? Thread.ofPlatform().daemon() : Thread.ofVirtual();
+        Thread.Builder builder = kind.usesKafkaListener() ? Thread.ofPlatform().daemon() : Thread.ofVirtual();
         thread = builder.name(kind.text()).start(() -> {
             try {
                 work();

@@ -27,7 +27,22 @@ public final class Coverage {
         RECORDS_RESTORED,
         TRANSACTIONS_RESTORED,
         TRANSACTIONS_CUT,
-        OFFSETS_RESTORED
+        OFFSETS_RESTORED,
+        QUEUE_DELIVERIES,
+        KAFKA_DELIVERIES,
+        WORKER_DELIVERIES,
+        REDELIVERIES,
+        LOCKS_RENEWED,
+        STALE_RECEIPTS,
+        RECORDS_ACCEPTED,
+        DEAD_LETTERS,
+        RECORDS_DROPPED,
+        RECORDS_EXPIRED_IN_QUEUES,
+        REDRIVES,
+        QUEUE_RESETS,
+        QUEUES_RECREATED,
+        QUIESCENT_QUEUES,
+        DELIVERIES_AFTER_RESTORES
     }
 
     private final Map<Event, Long> counts = new EnumMap<>(Event.class);

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -58,6 +59,11 @@ record KafkaClients(String bootstrap, WorkloadContext context, KafkaProgress pro
         options.putAll(
                 Map.of("enable.auto.commit", false, "auto.offset.reset", "earliest", "request.timeout.ms", 5_000));
         return new KafkaConsumer<>(options, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    }
+
+    KafkaShareConsumer<byte[], byte[]> shareConsumer(int process, Map<String, ?> more) {
+        return new KafkaShareConsumer<>(
+                options(process, more), new ByteArrayDeserializer(), new ByteArrayDeserializer());
     }
 
     private Map<String, Object> options(int process, Map<String, ?> more) {

@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
@@ -73,7 +75,7 @@ public final class Load implements AutoCloseable {
         this.kinds = Set.copyOf(kinds);
         this.bootstrap = bootstrap;
         this.kafkaBootstrap = kafkaBootstrap;
-        this.backups = new BackupLoad(shared, () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()), new Coverage());
+        this.backups = new BackupLoad(shared, RealProcess::clockMs, new Coverage());
         this.context = kinds.contains(LoadKind.BACKUPS) ? backups.context() : shared;
         this.kafkaProgress = new KafkaProgress(context.partitions());
         this.topics = new Topics(
@@ -82,6 +84,7 @@ public final class Load implements AutoCloseable {
                 List.of(),
                 // Keys derive from values, so those of the other workloads would multiply the keys that passes rewrite.
                 new CompactionLoad(context.withOwnValues()),
+                new QueueLoad(context, QueueLoad.Cleanup.NONE, Set.of(QueueLoad.Variant.LIBRARIES), new Coverage()),
                 new Topics.Group(context.group() + "-plain", MEMBERS, SESSION_MS));
         for (LoadKind kind : LoadKind.values()) {
             if (kinds.contains(kind)) {
@@ -121,6 +124,7 @@ public final class Load implements AutoCloseable {
                 }
             }
             case BACKUPS -> backups(sendsPerSecond);
+            case QUEUES -> queues(sendsPerSecond);
             case TIERING -> addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
             case COMPACTION -> {
                 if (kinds.size() == 1) {
@@ -159,6 +163,27 @@ public final class Load implements AutoCloseable {
         backups.racers()
                 .forEach(
                         racer -> sender(kind, STEPS_PER_SECOND, number -> new RealProcess<>(number, bootstrap, racer)));
+    }
+
+    private void queues(int sendsPerSecond) {
+        LoadKind kind = LoadKind.QUEUES;
+        QueueLoad queues = topics.queues();
+        KafkaClients clients = new KafkaClients(kafkaBootstrap, context, kafkaProgress);
+        for (QueueLedger ledger : queues.ledgers) {
+            if (ledger.queue().hasLibraries()) {
+                add(
+                        kind,
+                        Role.MEMBER,
+                        READS_PER_SECOND,
+                        process -> new KafkaShareWorker(process, clients, queues, ledger));
+                add(
+                        kind,
+                        Role.MEMBER,
+                        QUERIES_PER_SECOND,
+                        process -> new LibraryQueueWorker(process, bootstrap, queues, ledger));
+            }
+        }
+        addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
     }
 
     private void kafka(int sendsPerSecond) {
@@ -235,7 +260,14 @@ public final class Load implements AutoCloseable {
     }
 
     /** Starts all clients. The cluster must be healthy. */
-    public void start() {
+    public void start() throws IOException {
+        if (kinds.contains(LoadKind.QUEUES)) {
+            Map<String, String> tiering = kinds.contains(LoadKind.TIERING) ? TieredTopics.configs(2_000, 1) : Map.of();
+            runScript(
+                    "creating the queues",
+                    Long.parseLong(SETUP_TIMEOUT_MS),
+                    (client, done) -> topics.queues().setUp(client, tiering, done));
+        }
         if (kinds.contains(LoadKind.REGISTER)) {
             try (BalsaAdmin admin =
                     new BalsaAdmin(bootstrap.with(Map.of("default.api.timeout.ms", SETUP_TIMEOUT_MS)))) {
@@ -260,6 +292,7 @@ public final class Load implements AutoCloseable {
     /** Tells the final read not to expect the brokers to keep time limits. */
     public void expectClockJumps() {
         hasClockJumps = true;
+        topics.queues().expectClockJumps();
     }
 
     /** Crashes and replaces a producer or a group member. A crashed member does not leave its group. */
@@ -300,6 +333,9 @@ public final class Load implements AutoCloseable {
                 readKeys(factory, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
             }
         }
+        if (kinds.contains(LoadKind.QUEUES)) {
+            auditQueues(timeoutMs);
+        }
         if (kinds.contains(LoadKind.BACKUPS)) {
             finishBackups(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         }
@@ -315,6 +351,32 @@ public final class Load implements AutoCloseable {
 
     private <C extends RawClient> RealProcess<C> newProcess(Function<ClientProcess, C> factory) {
         return new RealProcess<>(context.processes().getAndIncrement(), bootstrap, factory);
+    }
+
+    private void auditQueues(long timeoutMs) throws IOException {
+        QueueLoad queues = topics.queues();
+        try {
+            runScript(
+                    "draining the queues", timeoutMs, (client, done) -> new QueueAudit(queues, client).original(done));
+        } finally {
+            queues.checkDeliveries();
+            context.history().event(new HistoryEvent.Note(queues.coverage.toString(), null));
+        }
+    }
+
+    private void runScript(String name, long timeoutMs, BiConsumer<ScriptedClient, Runnable> steps) throws IOException {
+        try (RealProcess<ScriptedClient> process = newProcess(host -> new ScriptedClient(host, context))) {
+            long deadlineMs = process.nowMs() + timeoutMs;
+            AtomicBoolean isDone = new AtomicBoolean();
+            steps.accept(process.client(), () -> isDone.set(true));
+            while (!isDone.get()) {
+                if (process.nowMs() > deadlineMs) {
+                    throw new IOException(
+                            name + " timed out: " + process.client().obstacle());
+                }
+                process.act();
+            }
+        }
     }
 
     private void finishBackups(long deadlineNanos) throws IOException {

@@ -25,6 +25,8 @@ public enum LoadKind {
     TIERING("the other workloads on a tiered topic with small segments, and outages of the store; not a default"),
     BACKUPS(
             "backups that race with transactions and are verified, restored and deleted, and outages of the store; not a default"),
+    QUEUES(
+            "queues with and without key order, consumed over raw gRPC, by the Java worker and by kafka-clients; not a default"),
     MOVES("leadership transfers and partition reassignments under load"),
     TRANSACTIONS(
             "transactions that commit, abort, time out and are fenced, with late requests, and read_committed consumers");
@@ -38,6 +40,10 @@ public enum LoadKind {
     /** Returns the name used on the command line and in histories. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
+    }
+
+    public boolean usesKafkaListener() {
+        return this == KAFKA || this == QUEUES;
     }
 
     public boolean usesObjectStore() {
@@ -73,7 +79,7 @@ public enum LoadKind {
      * controllers and other topics as they are.
      */
     public static Set<LoadKind> all() {
-        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION, APPENDS, TIERING, BACKUPS));
+        return EnumSet.complementOf(EnumSet.of(MEMBERSHIP, IDLE, KAFKA, COMPACTION, APPENDS, TIERING, BACKUPS, QUEUES));
     }
 
     public static Optional<LoadKind> ofText(String text) {

@@ -149,7 +149,25 @@ public enum RawWorkload {
     APPENDERS(
             topics -> Collections.nCopies(4, process -> new RawAppender(process, topics.main())),
             sender(LoadKind.APPENDS, rate -> rate),
-            simulated("appends", 1, 800, Feature.PRODUCE));
+            simulated("appends", 1, 800, Feature.PRODUCE)),
+    JOB_WRITERS(
+            topics -> List.of(
+                    process -> topics.queues().writer(process, 0, /* isTransactional= */ false),
+                    process -> topics.queues().writer(process, 0, /* isTransactional= */ true)),
+            sender(LoadKind.QUEUES, _ -> 10),
+            simulated("queues", 1, 1_000, Feature.QUEUES)),
+    RARE_JOB_WRITER(
+            one((process, topics) -> topics.queues().writer(process, 1, /* isTransactional= */ false)),
+            sender(LoadKind.QUEUES, _ -> 1),
+            simulated("queues", 1, 7_000, Feature.QUEUES)),
+    QUEUE_WORKERS(
+            topics -> topics.queues().workers(),
+            new Real(LoadKind.QUEUES, Role.MEMBER, _ -> 10),
+            simulated("queues", 1, 500, Feature.QUEUES)),
+    QUEUE_LIFECYCLES(
+            one((process, topics) -> QueueLifecycle.repeating(process, topics.queues())),
+            other(LoadKind.QUEUES, 50),
+            simulated("queues", 1, 10, Feature.QUEUES));
 
     /** Senders are stopped first, so that their records are read. Senders and members are the clients to crash. */
     enum Role {

@@ -73,6 +73,11 @@ final class RealProcess<C extends RawClient> implements ClientProcess, Client {
 
     @Override
     public long nowMs() {
+        return clockMs();
+    }
+
+    /** The clock that all real clients share. */
+    static long clockMs() {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 

@@ -1,6 +1,8 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.common.error.ErrorReason;
 import io.grpc.MethodDescriptor;
+import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -23,6 +25,11 @@ public class ScriptedClient extends RawClient {
     /** Describes the last request that had to be repeated. */
     public final String obstacle() {
         return obstacle.get().replaceAll("\\s+", " ");
+    }
+
+    /** Sets the {@link #obstacle}, for a loop of several steps. */
+    final void blame(Supplier<String> description) {
+        obstacle = description;
     }
 
     /** Makes this request the next step. */
@@ -53,6 +60,15 @@ public class ScriptedClient extends RawClient {
         } else {
             endTurn();
         }
+    }
+
+    /** Continues after these errors; the request is repeated after any other. */
+    static Consumer<FailedCall> on(Runnable then, ErrorReason... reasons) {
+        return failure -> {
+            if (Arrays.stream(reasons).anyMatch(failure::is)) {
+                then.run();
+            }
+        };
     }
 
     /** Makes a pause the next step. */

@@ -14,6 +14,7 @@ public record Topics(
         WorkloadContext idle,
         List<WorkloadContext> moved,
         CompactionLoad compaction,
+        QueueLoad queues,
         Group group) {
     /** The consumer group of {@link RawWorkload#MEMBERS}. */
     public record Group(String id, int members, int sessionMs) {}

@@ -1,0 +1,87 @@
+package dev.balsa.chaos.workload;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.proto.v1.AcknowledgeType;
+import dev.balsa.proto.v1.Record;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The rules for locks, delivery counts, delays and key order. A record is locked at some time during its Receive, so
+ * each rule compares the latest time of one event with the earliest of another.
+ *
+ * @param clockErrorMs by how much the brokers' dates may differ
+ */
+record DeliveryRules(QueueSpec queue, int deliveryLimit, long clockErrorMs) {
+    private record Key(int partition, ByteString bytes) {}
+
+    List<String> violations(List<QueueAttempt> attempts) {
+        List<String> wrong = new ArrayList<>();
+        Map<Key, QueueAttempt> lastHolders = new HashMap<>();
+        QueueAttempt.byRecord(attempts).forEach((position, ofRecord) -> {
+            checkRecord(ofRecord, wrong);
+            Record record = ofRecord.getFirst().delivery.getRecord();
+            if (queue.isOrdered() && record.getHasKey()) {
+                Key key = new Key(position.partition(), record.getKey());
+                QueueAttempt holder = lastHolders.get(key);
+                for (QueueAttempt attempt : ofRecord) {
+                    if (holder != null && attempt.returnedMs < keyFreedMs(holder)) {
+                        wrong.add("key order: " + attempt + " precedes the end of " + holder);
+                    }
+                    lastHolders.merge(key, attempt, (one, other) -> keyFreedMs(one) > keyFreedMs(other) ? one : other);
+                }
+            }
+        });
+        return wrong;
+    }
+
+    /** A confirmation shows that the record was still unfinished, even if its lock had expired. */
+    private static long keyFreedMs(QueueAttempt attempt) {
+        return attempt.isLast() ? attempt.decidedMs() : attempt.unlockedMs();
+    }
+
+    private void checkRecord(List<QueueAttempt> attempts, List<String> wrong) {
+        for (int i = 0; i < attempts.size(); i++) {
+            QueueAttempt attempt = attempts.get(i);
+            if (attempt.count() < 1 || attempt.count() > deliveryLimit) {
+                wrong.add("delivery count: " + attempt + " is out of range");
+            }
+            if (attempt.wasRefusedWhileLocked()) {
+                wrong.add("lost lock: " + attempt);
+            }
+            for (QueueAttempt later : attempts.subList(i + 1, attempts.size())) {
+                conflict(attempt, later).ifPresent(rule -> wrong.add(rule + ": " + later + " follows " + attempt));
+            }
+            if (i > 0 && skipsCounts(attempts.get(i - 1), attempt)) {
+                wrong.add("delivery count: " + attempt + " follows " + attempts.get(i - 1));
+            }
+        }
+    }
+
+    private Optional<String> conflict(QueueAttempt earlier, QueueAttempt later) {
+        if (earlier.isLast() && (earlier.hasReceipt() || later.invokedMs > earlier.confirmedMs())) {
+            return Optional.of("finished record");
+        } else if (later.count() == earlier.count()) {
+            return Optional.of("delivery count");
+        } else if (later.returnedMs < earlier.unlockedMs()) {
+            return Optional.of("two locks");
+        } else if (earlier.hasReceipt() && earlier.isConfirmed(AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE)) {
+            long delayMs = earlier.decision().hasDelayMs() ? earlier.decision().getDelayMs() : QueueLoad.BACKOFF_MS;
+            if (later.returnedMs - earlier.decidedMs() < delayMs * 95 / 100 - clockErrorMs) {
+                return Optional.of("short delay");
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** A delivery whose response was lost keeps its lock to the end. */
+    private boolean skipsCounts(QueueAttempt earlier, QueueAttempt next) {
+        int unseen = next.count() - earlier.count() - 1;
+        return unseen > 0
+                && !queue.hasLibraries()
+                && next.returnedMs < earlier.unlockedMs() + unseen * QueueAttempt.MIN_LOCK_MS;
+    }
+}

@@ -1,0 +1,154 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.proto.v1.AcknowledgeType;
+import dev.balsa.proto.v1.Acknowledgement;
+import dev.balsa.proto.v1.Delivery;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * One delivery, and what its consumer did with it. Times are those of {@link ClientProcess#nowMs}. Only that consumer
+ * changes it; any thread may read it.
+ */
+final class QueueAttempt {
+    static final long NEVER = Long.MAX_VALUE;
+
+    /** Allows for the different rates of the machines' monotonic clocks. */
+    static final long MIN_LOCK_MS = QueueLoad.LOCK_MS * 95L / 100;
+
+    record Position(int partition, long offset) implements Comparable<Position> {
+        @Override
+        public int compareTo(Position other) {
+            return partition == other.partition
+                    ? Long.compare(offset, other.offset)
+                    : Integer.compare(partition, other.partition);
+        }
+
+        @Override
+        public String toString() {
+            return "offset " + offset + " of partition " + partition;
+        }
+    }
+
+    final Delivery delivery;
+    final long invokedMs;
+    final long returnedMs;
+
+    private volatile long lockedMs;
+    private volatile Acknowledgement decision = Acknowledgement.getDefaultInstance();
+    private volatile long decidedMs = NEVER;
+    private volatile long confirmedMs = NEVER;
+    private volatile long refusedMs = NEVER;
+    private volatile long resultOffset = -1;
+
+    QueueAttempt(Delivery delivery, long invokedMs, long returnedMs) {
+        this.delivery = delivery;
+        this.invokedMs = invokedMs;
+        this.returnedMs = returnedMs;
+        this.lockedMs = invokedMs;
+    }
+
+    /** Groups attempts by record, each in the order of their delivery counts. */
+    static NavigableMap<Position, List<QueueAttempt>> byRecord(List<QueueAttempt> attempts) {
+        return attempts.stream()
+                .sorted(Comparator.comparingInt(QueueAttempt::count))
+                .collect(Collectors.groupingBy(QueueAttempt::position, TreeMap::new, Collectors.toList()));
+    }
+
+    Position position() {
+        return new Position(delivery.getPartition(), delivery.getRecord().getOffset());
+    }
+
+    int count() {
+        return delivery.getDeliveryCount();
+    }
+
+    /** Without one, a client library may end the lock unseen, and an acknowledgement may apply to a later delivery. */
+    boolean hasReceipt() {
+        return !delivery.getReceipt().isEmpty();
+    }
+
+    void onRenewed(long renewalInvokedMs) {
+        lockedMs = renewalInvokedMs;
+    }
+
+    void onResultWritten(long offset) {
+        resultOffset = offset;
+    }
+
+    /** Call once, before the first request that ends the lock. */
+    void onDecided(Acknowledgement.Builder acknowledgement, long nowMs) {
+        decision = acknowledgement.setReceipt(delivery.getReceipt()).build();
+        decidedMs = nowMs;
+    }
+
+    void onConfirmed(long nowMs) {
+        if (confirmedMs == NEVER) {
+            confirmedMs = nowMs;
+        }
+    }
+
+    /** The receipt is stale, and no earlier request can have ended its lock. */
+    void onRefused(long nowMs) {
+        refusedMs = nowMs;
+    }
+
+    Acknowledgement decision() {
+        return decision;
+    }
+
+    long decidedMs() {
+        return decidedMs;
+    }
+
+    long confirmedMs() {
+        return confirmedMs;
+    }
+
+    /** Returns -1 if no result was written. */
+    long resultOffset() {
+        return resultOffset;
+    }
+
+    boolean isConfirmed(AcknowledgeType type) {
+        return confirmedMs != NEVER && decision.getType() == type;
+    }
+
+    boolean isAccepted() {
+        return isConfirmed(AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT);
+    }
+
+    boolean isRejected() {
+        return isConfirmed(AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT);
+    }
+
+    boolean isLast() {
+        return isAccepted() || isRejected();
+    }
+
+    boolean mayBeAccepted() {
+        return decision.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT && refusedMs == NEVER;
+    }
+
+    boolean wasRefusedWhileLocked() {
+        return refusedMs < lockedMs + MIN_LOCK_MS;
+    }
+
+    /** Returns the earliest time at which the lock can have ended. */
+    long unlockedMs() {
+        return hasReceipt() ? Math.min(decidedMs, lockedMs + MIN_LOCK_MS) : invokedMs;
+    }
+
+    @Override
+    public String toString() {
+        return "delivery " + count() + " of " + position() + " (" + invokedMs + " to " + returnedMs + " ms"
+                + (lockedMs == invokedMs ? "" : ", renewed at " + lockedMs)
+                + (decidedMs == NEVER ? "" : ", " + decision.getType() + " at " + decidedMs)
+                + (decision.hasDelayMs() ? " for " + decision.getDelayMs() + " ms" : "")
+                + (confirmedMs == NEVER ? "" : ", confirmed at " + confirmedMs)
+                + (refusedMs == NEVER ? "" : ", refused at " + refusedMs) + ")";
+    }
+}

@@ -1,0 +1,197 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.ConfigServiceGrpc;
+import dev.balsa.proto.v1.CreateTopicRequest;
+import dev.balsa.proto.v1.QueueServiceGrpc;
+import dev.balsa.proto.v1.TopicServiceGrpc;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The topics and queues of the queue workload, and what its clients share. Thread-safe. */
+public final class QueueLoad {
+    /** Follows the name of the main topic. */
+    public static final String JOBS_SUFFIX = "-jobs";
+
+    static final int LOCK_MS = 2_000;
+    static final int BACKOFF_MS = 200;
+    static final int DELIVERY_LIMIT = 4;
+
+    /** What removes records from the topic of jobs. */
+    public enum Cleanup {
+        NONE,
+        DELETE_RECORDS,
+        RETENTION,
+        COMPACTION
+    }
+
+    /** The ways in which runs differ. */
+    public enum Variant {
+        /** The unordered queue shares the partitions of the other workloads. */
+        MAIN_TOPIC,
+        /** The unordered queue has read_committed, instead of the ordered one. */
+        SWAPPED_ISOLATION,
+        /** The unordered queue has no dead-letter topic. */
+        DROPS,
+        /** The queues have the lowest limit of locks. */
+        FEW_LOCKS,
+        /** Workers produce a result before they accept a record. */
+        RESULTS,
+        /** Two more queues also have consumers that use client libraries. */
+        LIBRARIES
+    }
+
+    final Coverage coverage;
+    final WorkloadContext jobs;
+    final WorkloadContext deadLetters;
+    final @Nullable WorkloadContext results;
+    final List<QueueLedger> ledgers;
+
+    private final Cleanup cleanup;
+    private final Set<Variant> variants;
+    private volatile long clockErrorMs;
+
+    public QueueLoad(WorkloadContext main, Cleanup cleanup, Set<Variant> variants, Coverage coverage) {
+        this.coverage = coverage;
+        this.cleanup = cleanup;
+        this.variants = Set.copyOf(variants);
+        this.jobs = main.withOwnValues().withTopic(main.topic() + JOBS_SUFFIX, 2);
+        this.deadLetters = main.withTopic(main.topic() + "-dead-letters", 1);
+        this.results = variants.contains(Variant.RESULTS) ? main.withTopic(main.topic() + "-results", 1) : null;
+        List<QueueSpec> queues = new ArrayList<>(List.of(queue(main, true, false), queue(main, false, false)));
+        if (variants.contains(Variant.LIBRARIES)) {
+            queues.addAll(List.of(queue(main, true, true), queue(main, false, true)));
+        }
+        this.ledgers = queues.stream().map(QueueLedger::new).toList();
+    }
+
+    private QueueSpec queue(WorkloadContext main, boolean isOrdered, boolean hasLibraries) {
+        boolean usesMain = !isOrdered && variants.contains(Variant.MAIN_TOPIC);
+        return new QueueSpec(
+                main.group() + (isOrdered ? "-ordered" : "-unordered") + (hasLibraries ? "-libraries" : ""),
+                (usesMain ? main : jobs).partitions(),
+                usesMain ? Cleanup.NONE : cleanup,
+                !isOrdered && variants.contains(Variant.DROPS) ? "" : deadLetters.topic(),
+                isOrdered,
+                /* readCommitted= */ isOrdered != variants.contains(Variant.SWAPPED_ISOLATION),
+                hasLibraries);
+    }
+
+    /** Returns the topic with keyed records, whose second partition is mostly idle. */
+    public WorkloadContext jobs() {
+        return jobs;
+    }
+
+    public boolean isCompacted() {
+        return cleanup == Cleanup.COMPACTION;
+    }
+
+    /** Lets a delay end early, because a new leader knows only its date. */
+    public void expectClockJumps() {
+        clockErrorMs = Integer.MAX_VALUE;
+    }
+
+    /**
+     * Creates the topics and queues, which must precede the other clients.
+     *
+     * @param tiering further options of the topic of jobs, unless it is compacted
+     */
+    public void setUp(ScriptedClient client, Map<String, String> tiering, Runnable then) {
+        Map<String, String> configs = new TreeMap<>(isCompacted() ? Map.of() : tiering);
+        configs.putAll(
+                switch (cleanup) {
+                    case NONE -> Map.of();
+                    case DELETE_RECORDS -> Map.of("segment.ms", "1000");
+                    case RETENTION -> Map.of("segment.ms", "1000", "retention.ms", "3000");
+                    case COMPACTION ->
+                        Map.of("cleanup.policy", "compact", "max.compaction.lag.ms", "1000", "compression.type", "lz4");
+                });
+        Runnable queues = () -> createQueues(client, 0, then);
+        Runnable rest = results == null ? queues : () -> createTopic(client, results, Map.of(), queues);
+        createTopic(client, jobs, configs, () -> createTopic(client, deadLetters, Map.of(), rest));
+    }
+
+    private static void createTopic(
+            ScriptedClient client, WorkloadContext topic, Map<String, String> configs, Runnable then) {
+        CreateTopicRequest request = CreateTopicRequest.newBuilder()
+                .setName(topic.topic())
+                .setPartitions(topic.partitions().size())
+                .setReplicationFactor(Math.min(3, client.process.brokerCount()))
+                .putAllConfigs(configs)
+                .build();
+        client.ask(
+                TopicServiceGrpc.getCreateTopicMethod(),
+                request,
+                _ -> then.run(),
+                ScriptedClient.on(then, ErrorReason.TOPIC_EXISTS));
+    }
+
+    private void createQueues(ScriptedClient client, int index, Runnable then) {
+        if (index == ledgers.size()) {
+            client.rest();
+            then.run();
+            return;
+        }
+        QueueSpec queue = ledgers.get(index).queue();
+        Map<String, Object> options = Map.of(
+                "share.record.lock.duration.ms", LOCK_MS,
+                "share.delivery.count.limit", DELIVERY_LIMIT,
+                "share.release.backoff.ms", BACKOFF_MS,
+                "share.partition.max.record.locks", variants.contains(Variant.FEW_LOCKS) ? 100 : 2_000);
+        client.ask(
+                ConfigServiceGrpc.getAlterConfigsMethod(),
+                queue.configure(options),
+                _ -> client.ask(
+                        QueueServiceGrpc.getCreateQueueMethod(),
+                        queue.create(),
+                        _ -> createQueues(client, index + 1, then)));
+    }
+
+    RawClient writer(ClientProcess process, int partition, boolean isTransactional) {
+        WorkloadContext target = jobs.withPartitions(List.of(jobs.partition(partition)));
+        return new KeyWriter(process, new CompactionLoad.Topic(target, 0, new KeyLedger()), isTransactional);
+    }
+
+    /** Two for each queue, or one beside the client libraries. */
+    List<Function<ClientProcess, RawClient>> workers() {
+        List<Function<ClientProcess, RawClient>> factories = new ArrayList<>();
+        for (QueueLedger ledger : ledgers) {
+            factories.addAll(Collections.nCopies(
+                    ledger.queue().hasLibraries() ? 1 : 2, process -> new RawQueueWorker(process, this, ledger)));
+        }
+        return factories;
+    }
+
+    /** Returns a client that keeps waiting for records of a drained queue. */
+    public RawClient idleConsumer(ClientProcess process) {
+        ScriptedClient client = new ScriptedClient(process, jobs);
+        client.ask(
+                QueueServiceGrpc.getReceiveMethod(), ledgers.getFirst().queue().receive(1, 400), _ -> {});
+        coverage.count(Coverage.Event.QUIESCENT_QUEUES);
+        return client;
+    }
+
+    /** Checks the deliveries so far, and records the result. It needs no cluster, so it also suits an aborted run. */
+    public void checkDeliveries() {
+        ledgers.forEach(ledger -> check(ledger, DELIVERY_LIMIT));
+    }
+
+    void check(QueueLedger ledger, int deliveryLimit) {
+        report(
+                ledger.queue(),
+                new DeliveryRules(ledger.queue(), deliveryLimit, clockErrorMs).violations(ledger.attempts()));
+    }
+
+    void report(QueueSpec queue, List<String> wrong) {
+        jobs.history()
+                .event(new HistoryEvent.QueueChecked(
+                        queue.group(), wrong.stream().limit(10).toList()));
+    }
+}
