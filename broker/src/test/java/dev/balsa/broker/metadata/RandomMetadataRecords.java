@@ -57,7 +57,7 @@ public final class RandomMetadataRecords {
             case 3 -> image.topics().isEmpty() ? topic(image) : partitions(image, anyTopic(image));
             case 4 -> image.partitions().isEmpty() ? topic(image) : List.of(reassignment(anyPartition(image)));
             case 5 -> image.partitions().isEmpty() ? topic(image) : List.of(replicas(anyPartition(image)));
-            case 6 -> image.topics().isEmpty() ? topic(image) : List.of(configured(anyTopic(image)));
+            case 6 -> image.topics().isEmpty() ? topic(image) : List.of(configured(anyTopic(image)), queue(image));
             case 7 -> image.topics().isEmpty() ? topic(image) : membership(anyTopic(image));
             default -> topic(image);
         };
@@ -79,7 +79,13 @@ public final class RandomMetadataRecords {
                 new MetadataRecord.BrokerUnregistered(3 + random.nextInt(3)));
     }
 
-    private MetadataRecord security() {
+    private static MetadataRecord queue(MetadataImage image) {
+long id = image.queues().all().isEmpty() ? 1 : image.queues().byId().lastKey() + 1;
+return id > 1 && image.version() % 3 == 0 ? new MetadataRecord.QueueDeleted(image.queues().byId().firstKey())
+: new MetadataRecord.QueueCreated(new QueueImage(id, "group-" + id, image.topicNames().firstKey(), List.of(id << 32), id % 2 == 0));
+}
+
+private MetadataRecord security() {
         String name = "u" + random.nextInt(3);
         byte[] bytes = {(byte) random.nextInt(), 1};
         SecurityEntry entry = switch (random.nextInt(4)) {
