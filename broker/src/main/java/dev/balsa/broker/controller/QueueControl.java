@@ -11,6 +11,7 @@ import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord;
 import dev.balsa.broker.metadata.QueueImage;
 import dev.balsa.broker.metadata.ShareOptions;
+import dev.balsa.broker.metadata.TopicDefaults;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.error.ErrorReason;
@@ -96,6 +97,10 @@ final class QueueControl {
         if (topic == null || TopicName.isInternal(name)) {
             throw ConfigControl.invalid(
                     option.name() + ": there is no topic " + TopicName.quoted(name) + "; create it first");
+        }
+        if (TopicDefaults.of(image).cleanupPolicy(topic.configs()).compacts()) {
+            throw ConfigControl.invalid(option.name() + ": compaction would remove dead letters from topic "
+                    + TopicName.quoted(name) + "; choose one with cleanup.policy=delete");
         }
         QueueImage queue = image.queues().get(group, topic.id());
         if (queue != null && !queue.isRedrive()) {

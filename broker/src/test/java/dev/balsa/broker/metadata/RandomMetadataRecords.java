@@ -80,12 +80,14 @@ public final class RandomMetadataRecords {
     }
 
     private static MetadataRecord queue(MetadataImage image) {
-long id = image.queues().all().isEmpty() ? 1 : image.queues().byId().lastKey() + 1;
-return id > 1 && image.version() % 3 == 0 ? new MetadataRecord.QueueDeleted(image.queues().byId().firstKey())
-: new MetadataRecord.QueueCreated(new QueueImage(id, "group-" + id, image.topicNames().firstKey(), List.of(id << 32), id % 2 == 0));
-}
+        long id = image.queues().all().isEmpty() ? 1 : image.queues().byId().lastKey() + 1;
+        return id > 1 && image.version() % 3 == 0
+                ? new MetadataRecord.QueueDeleted(image.queues().byId().firstKey())
+                : new MetadataRecord.QueueCreated(new QueueImage(
+                        id, "group-" + id, image.topicNames().firstKey(), List.of(id << 32), id % 2 == 0));
+    }
 
-private MetadataRecord security() {
+    private MetadataRecord security() {
         String name = "u" + random.nextInt(3);
         byte[] bytes = {(byte) random.nextInt(), 1};
         SecurityEntry entry = switch (random.nextInt(4)) {

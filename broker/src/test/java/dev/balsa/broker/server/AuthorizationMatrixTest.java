@@ -27,6 +27,7 @@ import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
 import io.grpc.Metadata;
@@ -160,6 +161,15 @@ class AuthorizationMatrixTest {
             rule("DescribeProducers", "target {topic: 'orders'}", topic(READ)),
             either("AbortOpenTransaction", "target {topic: 'orders'}", cluster(ALTER)),
             either("AbortOpenTransaction", "target {topic: 'orders'}", cluster(Operation.CLUSTER_ACTION)),
+            rule("CreateQueue", "group: 'billing' topic: 'orders'", group(READ), topic(READ)),
+            rule("DescribeQueue", "group: 'billing' topic: 'orders'", group(DESCRIBE), topic(DESCRIBE)),
+            rule("ResetQueue", "group: 'billing' topic: 'orders' earliest: true", group(READ), topic(READ)),
+            rule("DeleteQueue", "group: 'billing' topic: 'orders'", group(DELETE), topic(READ)),
+            new Rule(
+                    Kind.LISTING,
+                    "ListQueues",
+                    "",
+                    List.of(new Right(DESCRIBE, ResourceType.GROUP, "listed"), topic(DESCRIBE))),
             rule("DescribeReplication", "topic: 'orders'", topic(DESCRIBE)),
             rule("GetCluster", "", cluster(DESCRIBE)),
             rule("GetActivity", "", cluster(DESCRIBE)),
@@ -214,6 +224,11 @@ class AuthorizationMatrixTest {
             rule("AlterConfigs", "type: CONFIG_RESOURCE_TYPE_GROUP name: 'billing'", group(ALTER_CONFIGS)),
             rule("AlterConfigs", "type: CONFIG_RESOURCE_TYPE_BROKER", cluster(ALTER_CONFIGS)),
             rule("AlterConfigs", "type: CONFIG_RESOURCE_TYPE_BROKER_LOGGER name: '1'", cluster(ALTER_CONFIGS)),
+            rule(
+                    "AlterConfigs",
+                    "type: CONFIG_RESOURCE_TYPE_GROUP name: 'billing' validate_only: true changes {name: 'errors.deadletterqueue.topic.name' value: ' orders'}",
+                    group(ALTER_CONFIGS),
+                    topic(WRITE)),
             rule("ListConfigResources", "type: CONFIG_RESOURCE_TYPE_TOPIC", cluster(DESCRIBE_CONFIGS)),
             rule("AlterClientQuota", "quota {entity {client_id: 'unused'}}", cluster(ALTER_CONFIGS)),
             rule("ListClientQuotas", "", cluster(DESCRIBE_CONFIGS)),
@@ -229,6 +244,10 @@ class AuthorizationMatrixTest {
         cluster = new AuthorizedCluster(directory);
         cluster.admin().createTopic(new NewTopic("orders", 1, 0));
         cluster.addUser(WITHOUT_RIGHTS, List.of());
+        eventually(() -> assertEquals(
+                Set.of(),
+                cluster.call(1, ADMIN, QueueServiceGrpc.getCreateQueueMethod(), "group: 'listed' topic: 'orders'")
+                        .errors()));
         eventually(() -> assertEquals(
                 Set.of(),
                 cluster.call(
