@@ -160,7 +160,7 @@ public final class PartitionReplica implements TransactionParticipant {
                 partition,
                 leadership,
                 reads,
-                producers::queues,
+                producers::hasQueues, producers::queues,
                 dependencies.clock(),
                 dependencies.coldReads().general(),
                 dependencies.retention(),

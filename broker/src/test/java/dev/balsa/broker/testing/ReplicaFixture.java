@@ -21,6 +21,9 @@ import dev.balsa.broker.partition.produce.UncommittedBytes;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.partition.producerstate.ProducerExpiry;
 import dev.balsa.broker.partition.queue.QueueDependencies;
+import dev.balsa.broker.partition.queue.QueueMemory;
+import dev.balsa.broker.partition.queue.QueuePolicy;
+import dev.balsa.broker.partition.queue.DeadLetterSink;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.RaftGroupId;
@@ -58,6 +61,9 @@ public final class ReplicaFixture {
     public final Replicas replicas;
     public final FakeGroup group;
     public final PartitionReplica replica;
+public final QueueMemory queueMemory = new QueueMemory(1 << 30);
+public List<QueuePolicy> queues = List.of();
+public DeadLetterSink deadLetters = _ -> new CompletableFuture<>();
     public ProducePolicy policy = DEFAULT_POLICY;
 
     public ReplicaFixture() {
@@ -120,7 +126,7 @@ public final class ReplicaFixture {
                 retention.dependencies(clock),
                 TestRetention.idleCleaner(),
                 TestRetention.noUploads(),
-                QueueDependencies.none());
+                new QueueDependencies((_, _) -> queues, letter -> deadLetters.write(letter), queueMemory));
         replicas = new Replicas(host, dependencies, budgets);
         FakeLog log = new FakeLog(descriptor(new RaftGroupId(1), "orders", 0));
         log.store(stored);

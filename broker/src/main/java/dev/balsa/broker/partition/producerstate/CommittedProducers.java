@@ -183,7 +183,7 @@ public final class CommittedProducers {
     public void applyShare(Entry entry) {
         if (isNew(entry.index())) {
             advance(entry.index(), EntryFrame.appendTimeMs(entry));
-            queues().apply(EntryFrame.payload(entry), lastAppendTimeMs);
+            queues().apply(EntryFrame.payload(entry));
         }
     }
 

@@ -16,7 +16,8 @@ public interface PartitionQueues {
     CompletableFuture<ShareResult> share(ShareRequest request);
 
     /**
-     * Completes when an acquisition is likely to return records or an error, and acquires nothing. Only as many watches
+     * Completes when an acquisition may return records, or the leadership or queue ends. Acquires nothing.
+     * Only as many watches
      * complete, oldest first, as the records can satisfy; others follow shortly if the records remain.
      *
      * @param maxRecords how many records the caller will ask for

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class QueueDecider {
     private static final RecordRange.Available AVAILABLE = new RecordRange.Available(null);
     private static final long MAX_DELAY_MS = TimeUnit.DAYS.toMillis(7);
-    /** Covers the difference between two leaders' readings of the cluster time. */
-    private static final long CLOCK_MARGIN_MS = 5_000;
+    /** Covers the difference between two leaders' readings of the cluster time, and a jump too small to doubt. */
+    private static final long CLOCK_MARGIN_MS = 12_000;
 
     private static final int CAUSE_BYTES = 1_024;
     private static final int SHORT_CAUSE_BYTES = 64;

@@ -14,6 +14,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The parts of a replica that its queues use.
  *
+ * @param hasState whether there is a committed state, without allocating it
  * @param committed the committed state, which a snapshot replaces
  * @param decoders decompresses batches; may reject tasks
  */
@@ -30,7 +32,7 @@ public record QueueHost(
         PartitionId partition,
         PartitionLeadership leadership,
         ReadPath reads,
-        Supplier<QueueStates> committed,
+        BooleanSupplier hasState, Supplier<QueueStates> committed,
         MonotonicClock clock,
         Executor decoders,
         RetentionDependencies retention,

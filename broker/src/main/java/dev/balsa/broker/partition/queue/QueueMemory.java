@@ -37,6 +37,8 @@ public final class QueueMemory {
             usedBytes.addAndGet(bytes);
         }
 
+long freeBytes() { return maxBytes - usedBytes.get(); }
+
         boolean isExhausted() {
             return usedBytes.get() >= maxBytes;
         }

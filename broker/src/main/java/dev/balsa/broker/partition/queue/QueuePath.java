@@ -90,7 +90,7 @@ public final class QueuePath implements PartitionQueues {
     private void followMetadata() {
         if (isReady
                 && (leader != null
-                        || !host.committed().get().isEmpty()
+                        || host.hasState().getAsBoolean()
                         || !host.policies().isEmpty())) {
             leader().onMetadataChanged();
         }
@@ -148,7 +148,7 @@ public final class QueuePath implements PartitionQueues {
             leader.onLogChanged();
         }
         hasLogChanged = false;
-        long bytes = host.leadership().isHalted() ? 0 : host.committed().get().heapBytes();
+        long bytes = host.leadership().isHalted() || !host.hasState().getAsBoolean() ? 0 : host.committed().get().heapBytes();
         if (bytes != chargedBytes) {
             host.shared().memory().state.add(bytes - chargedBytes);
             chargedBytes = bytes;

@@ -25,7 +25,7 @@ public final class QueueStates {
     }
 
     /** Applies the payload of a SHARE entry, which must be new to this state. */
-    public void apply(ByteBuffer payload, long appendTimeMs) {
+    public void apply(ByteBuffer payload) {
         ChangeReader in = new ChangeReader(payload);
         while (in.hasMore()) {
             QueueChange change = in.change();
