@@ -60,7 +60,7 @@ public final class GroupOptions {
             "With read_committed, a queue waits for open transactions and skips aborted ones.");
     public static final OptionDefinition SHARE_MAX_LOCKS = new OptionDefinition(
             "share.partition.max.record.locks",
-            ValueType.number(100, 100_000),
+            ValueType.number(100, 10_000),
             "10000",
             "Maximum number of locked records of a queue in one partition. Finished records between them do not count.");
     public static final OptionDefinition SHARE_LOCK_MS = new OptionDefinition(

@@ -20,10 +20,10 @@ import dev.balsa.broker.partition.produce.Registration;
 import dev.balsa.broker.partition.produce.UncommittedBytes;
 import dev.balsa.broker.partition.produce.WritePipeline;
 import dev.balsa.broker.partition.producerstate.ProducerExpiry;
+import dev.balsa.broker.partition.queue.DeadLetterSink;
 import dev.balsa.broker.partition.queue.QueueDependencies;
 import dev.balsa.broker.partition.queue.QueueMemory;
 import dev.balsa.broker.partition.queue.QueuePolicy;
-import dev.balsa.broker.partition.queue.DeadLetterSink;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.raft.RaftGroupId;
@@ -61,9 +61,9 @@ public final class ReplicaFixture {
     public final Replicas replicas;
     public final FakeGroup group;
     public final PartitionReplica replica;
-public final QueueMemory queueMemory = new QueueMemory(1 << 30);
-public List<QueuePolicy> queues = List.of();
-public DeadLetterSink deadLetters = _ -> new CompletableFuture<>();
+    public final QueueMemory queueMemory = new QueueMemory(1 << 30);
+    public List<QueuePolicy> queues = List.of();
+    public DeadLetterSink deadLetters = _ -> new CompletableFuture<>();
     public ProducePolicy policy = DEFAULT_POLICY;
 
     public ReplicaFixture() {

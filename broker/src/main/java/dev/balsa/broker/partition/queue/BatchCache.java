@@ -20,8 +20,8 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,8 +37,8 @@ final class BatchCache {
     private static final int MAX_READS_PER_ROUND = 8;
     private static final long RETRY_MS = 100;
     private static final int LASTING_FAILURES = 5;
-/** For how long a failure is reported if no consumer causes another attempt. */
-private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** For how long a failure is reported if no consumer causes another attempt. */
+    private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final long SWEEP_MS = 1_000;
     private static final int MAX_IDLE_SWEEPS = 10;
@@ -156,7 +156,8 @@ private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     String problem() {
         return failure != null
-                        && failures >= LASTING_FAILURES && clock.nanos() - retryNanos < REPORT_NANOS
+                        && failures >= LASTING_FAILURES
+                        && clock.nanos() - retryNanos < REPORT_NANOS
                         && failedOffset >= host.reads().startOffset()
                 ? "offset " + failedOffset + " cannot be read: " + failure.message()
                 : "";
@@ -220,7 +221,7 @@ private static final long REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
     /** Evicts the batches after an offset and then those before it. Returns whether the budget has room. */
     private boolean makeRoom(long offset, int keptSpans) {
         // A queue keeps no more than it leaves to the others.
-while (spans.size() > keptSpans && sizeBytes > Math.min(MAX_BYTES, budget.freeBytes())) {
+        while (spans.size() > keptSpans && sizeBytes > Math.min(MAX_BYTES, budget.freeBytes())) {
             remove((spans.lastKey() > offset ? spans.lastEntry() : spans.firstEntry()).getValue());
         }
         if (spans.isEmpty() && budget.isExhausted()) {

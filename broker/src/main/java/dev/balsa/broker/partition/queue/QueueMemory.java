@@ -37,7 +37,9 @@ public final class QueueMemory {
             usedBytes.addAndGet(bytes);
         }
 
-long freeBytes() { return maxBytes - usedBytes.get(); }
+        long freeBytes() {
+            return maxBytes - usedBytes.get();
+        }
 
         boolean isExhausted() {
             return usedBytes.get() >= maxBytes;

@@ -148,7 +148,9 @@ public final class QueuePath implements PartitionQueues {
             leader.onLogChanged();
         }
         hasLogChanged = false;
-        long bytes = host.leadership().isHalted() || !host.hasState().getAsBoolean() ? 0 : host.committed().get().heapBytes();
+        long bytes = host.leadership().isHalted() || !host.hasState().getAsBoolean()
+                ? 0
+                : host.committed().get().heapBytes();
         if (bytes != chargedBytes) {
             host.shared().memory().state.add(bytes - chargedBytes);
             chargedBytes = bytes;
