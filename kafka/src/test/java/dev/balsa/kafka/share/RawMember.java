@@ -2,9 +2,9 @@ package dev.balsa.kafka.share;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.kafka.KafkaTestCluster;
 import dev.balsa.kafka.RawClient;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
@@ -15,6 +15,7 @@ import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.awaitility.Awaitility;
 
 /** A share session on one topic, one request at a time. It acknowledges records of partition 0. */
 public final class RawMember implements AutoCloseable {
@@ -22,6 +23,9 @@ public final class RawMember implements AutoCloseable {
     static final byte RELEASE = 2;
     static final byte REJECT = 3;
     static final byte RENEW = 4;
+
+    /** Shorter than a lock and a long poll, so that a test does not pass by waiting for their end. */
+    static final Duration PROMPTLY = Duration.ofSeconds(20);
 
     private final RawClient client;
     private final String group;
@@ -86,10 +90,14 @@ public final class RawMember implements AutoCloseable {
     /** Fetches until it has this many records, since a fetch does not wait for a slow read. */
     public List<String> take(int records) {
         List<String> taken = new ArrayList<>();
-        KafkaTestCluster.eventually(() -> {
-            taken.addAll(deliveries(call(request(records - taken.size()).setMaxWaitMs(100))));
-            assertEquals(records, taken.size(), taken::toString);
-        });
+        Awaitility.await()
+                .atMost(PROMPTLY)
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(1))
+                .untilAsserted(() -> {
+                    taken.addAll(deliveries(call(request(records - taken.size()).setMaxWaitMs(100))));
+                    assertEquals(records, taken.size(), taken::toString);
+                });
         return taken;
     }
 

@@ -2,6 +2,7 @@ package dev.balsa.kafka.share;
 
 import static dev.balsa.kafka.KafkaTestCluster.eventually;
 import static dev.balsa.kafka.share.RawMember.ACCEPT;
+import static dev.balsa.kafka.share.RawMember.PROMPTLY;
 import static dev.balsa.kafka.share.RawMember.REJECT;
 import static dev.balsa.kafka.share.RawMember.RELEASE;
 import static dev.balsa.kafka.share.RawMember.RENEW;
@@ -50,12 +51,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Share sessions on two brokers, with raw requests and with Kafka's consumer. Each test has its own topic and group. */
+/** Share sessions on two brokers, with raw requests and Kafka's consumer. Each test has its own topic and group. */
 @Timeout(120)
 class ShareFetchTest {
-    /** Shorter than a lock and a long poll, so that a test does not pass by waiting for their end. */
-    private static final Duration PROMPTLY = Duration.ofSeconds(20);
-
     private static KafkaTestCluster cluster;
     private static Admin admin;
     private static BalsaAdmin balsa;
@@ -135,7 +133,7 @@ class ShareFetchTest {
     }
 
     private static void assertTakes(RawMember member, String... expected) {
-        assertEquals(List.of(expected), assertTimeout(PROMPTLY, () -> member.take(expected.length)));
+        assertEquals(List.of(expected), member.take(expected.length));
     }
 
     private static void assertEmpty(RawMember member) throws IOException {
@@ -271,10 +269,10 @@ class ShareFetchTest {
             assertEquals(List.of(), deliveries(assertTimeout(PROMPTLY, member::receive)));
 
             // A backlog does not starve the other partitions.
-            produce(0, "abcdefghij");
+            produce(0, "a".repeat(100));
             assertTakes(member, "0#1", "1#1");
             produce(1, "a");
-            assertTrue(member.take(6).contains("0#1"));
+            assertTrue(Stream.generate(() -> member.take(1)).limit(50).anyMatch(List.of("0#1")::equals));
         }
     }
 

@@ -237,11 +237,16 @@ final class ShareFetch {
                 .queues()
                 .watch(part.target().queueId(), request.bounds().maxRecords());
         watches.put(part, watch);
-        // The acquisition reports an error.
-        when(watch, (_, _) -> {
-            if (watches.remove(part) != null) {
+        when(watch, (_, thrown) -> {
+            if (watches.remove(part) == null) {
+                return;
+            }
+            if (thrown == null) {
                 expect(part, Supply.SOME);
                 ready.add(part);
+            } else {
+                part.fetchFailure = Futures.failure(thrown);
+                onNothing(part);
             }
         });
     }
