@@ -17,6 +17,7 @@ import dev.balsa.proto.v1.MetadataServiceGrpc;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.SearchServiceGrpc;
 import dev.balsa.proto.v1.SecurityServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
@@ -67,6 +68,7 @@ class RequestFuzzTest {
             OffsetServiceGrpc.getServiceDescriptor(),
             PartitionServiceGrpc.getServiceDescriptor(),
             ProduceServiceGrpc.getServiceDescriptor(),
+            QueueServiceGrpc.getServiceDescriptor(),
             SearchServiceGrpc.getServiceDescriptor(),
             SecurityServiceGrpc.getServiceDescriptor(),
             ConfigServiceGrpc.getServiceDescriptor(),

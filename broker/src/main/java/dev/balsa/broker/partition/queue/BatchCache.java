@@ -106,6 +106,7 @@ final class BatchCache {
     private @Nullable Failure failure;
     private long failedOffset;
     private int failures;
+    private boolean hasNewProblem;
     private long retryNanos;
     private long sweepNanos;
     private int idleSweeps;
@@ -152,6 +153,13 @@ final class BatchCache {
 
     boolean hasFailedAt(long offset) {
         return failure() != null && failedOffset == offset;
+    }
+
+    /** Returns true once for each further failure of a read that keeps failing. */
+    boolean takeNewProblem() {
+        boolean isNew = hasNewProblem;
+        hasNewProblem = false;
+        return isNew;
     }
 
     String problem() {
@@ -341,6 +349,7 @@ final class BatchCache {
             failure = cause;
             failedOffset = offset;
             failures = Math.min(failures + 1, 2 * LASTING_FAILURES);
+            hasNewProblem = failures >= LASTING_FAILURES;
             retryNanos = clock.inMs(RETRY_MS * failures);
         }
     }

@@ -164,6 +164,10 @@ final class LedQueue {
         serveAcquirers(acquirer -> acquire(round, acquirer));
         if (!watches.isEmpty()) {
             watches.wake(selector.deliverable());
+            if (selector.cache().takeNewProblem()) {
+                // An unreadable queue must not look empty.
+                watches.wakeAll();
+            }
         }
         selector.cache().endRound();
         if (remembersMany()
