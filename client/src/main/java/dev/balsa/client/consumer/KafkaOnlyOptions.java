@@ -43,7 +43,7 @@ final class KafkaOnlyOptions {
             ignored("reconnect.backoff.max.ms", "retry.backoff.max.ms also applies to reconnects"),
             ignored("send.buffer.bytes", "the operating system sizes its socket buffers itself"),
             ignored("receive.buffer.bytes", "the operating system sizes its socket buffers itself"),
-            ignored("share.", "there are no share groups"),
+            ignored("share.", "use QueueConsumer for share groups"),
             ignored("internal.", "it is internal to Kafka"),
             ignored("enable.metrics.push", METRICS),
             ignored("metric.reporters", METRICS),
