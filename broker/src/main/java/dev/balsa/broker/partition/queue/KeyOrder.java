@@ -15,7 +15,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which unfinished records are first of their key. Keys are known by a hash; a collision only orders two keys as one.
+ * Tracks which unfinished records are first of their key. Keys are known by a hash; a collision only orders two keys as
+ * one.
  */
 final class KeyOrder {
     private static final int RECORD_BYTES = 280;

@@ -30,11 +30,14 @@ public interface PartitionQueues {
     /**
      * Releases a holder's records without a backoff.
      *
-     * @param mayBeWorking true if the holder has not said that it stopped; with key order, its locks then run out instead
+     * @param mayBeWorking true if the holder has not said that it stopped; with key order, its locks then run out
+     * instead
      */
     CompletableFuture<Void> releaseHolder(long queueId, String holder, boolean mayBeWorking);
 
-    /** Includes all acknowledgements that were confirmed before the call. Also works for a queue that was never used. */
+    /**
+     * Includes all acknowledgements that were confirmed before the call. Also works for a queue that was never used.
+     */
     CompletableFuture<QueueStats> describe(long queueId);
 
     /**
@@ -45,7 +48,9 @@ public interface PartitionQueues {
      */
     CompletableFuture<Moved> reset(long queueId, long offset, boolean validateOnly);
 
-    /** Describes all queues of the topic without waking the Raft group. Empty unless this replica leads. Never fails. */
+    /**
+     * Describes all queues of the topic without waking the Raft group. Empty unless this replica leads. Never fails.
+     */
     CompletableFuture<List<QueueStats>> stats();
 
     /** Reports that a queue of this topic was created or deleted, or that its options changed. */

@@ -5,7 +5,9 @@ import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.raft.runtime.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 
-/** The clocks of one leadership. Its monotonic time is positive, so that deadlines can be sorted and 0 means at once. */
+/**
+ * The clocks of one leadership. Its monotonic time is positive, so that deadlines can be sorted and 0 means at once.
+ */
 final class QueueClock {
     static final long NEVER = Long.MAX_VALUE;
 

@@ -1,6 +1,8 @@
 package dev.balsa.broker.partition.queuestate;
 
-/** One step of a queue's state. The state is valid after each, so a round may span entries. End offsets are exclusive. */
+/**
+ * One step of a queue's state. The state is valid after each, so a round may span entries. End offsets are exclusive.
+ */
 public sealed interface QueueChange {
     /** Creates or moves the queue, which then has no unfinished records. */
     record Reset(long offset) implements QueueChange {}

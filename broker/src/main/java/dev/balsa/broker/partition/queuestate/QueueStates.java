@@ -9,7 +9,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The committed state of all queues of a partition. Malformed bytes cause an {@link IllegalArgumentException}. Not thread-safe. */
+/**
+ * The committed state of all queues of a partition. Malformed bytes cause an {@link IllegalArgumentException}. Not
+ * thread-safe.
+ */
 public final class QueueStates {
     private final SortedMap<Long, QueueState> queues = new TreeMap<>();
     private final Set<Long> changed = new TreeSet<>();

@@ -31,6 +31,7 @@ import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
 import dev.balsa.testing.Copy;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -232,16 +233,11 @@ class QueueLeaderTest {
                     throw new AssertionError("the batch is not compressed");
                 });
         entries.set(1, replica.group.factory().noop(entries.getFirst(), 2, 1));
-        entries.set(
-                2,
-                EntryFrame.data(
-                        3,
-                        1,
-                        2,
-                        5,
-                        Batches.TIME_MS,
-                        Batches.TIME_MS,
-                        Objects.requireNonNull(sparse).bytes()));
+        ByteBuffer frame = ByteBuffer.allocate(
+                        EntryFrame.HEADER_BYTES + Objects.requireNonNull(sparse).sizeBytes())
+                .put(entries.get(2).frame(), 0, EntryFrame.HEADER_BYTES)
+                .put(sparse.bytes());
+        entries.set(2, new Entry(3, 1, EntryKind.DATA, frame.array(), null));
         replica.group.log().store(entries);
         replica.group.storeTo(queue.lastIndex());
         queue.failOver();
