@@ -190,7 +190,8 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
         var response = AdvanceCutResponse.newBuilder();
         for (long group : request.getGroupIdsList()) {
             var result = response.addResultsBuilder();
-            perform(step, group).ifPresent(result::setError);
+            result.setHasQueues(step.equals("CHECK") && "jobs".equals(topicOfGroup.get(group)));
+perform(step, group).ifPresent(result::setError);
         }
         return CompletableFuture.completedFuture(response.build());
     }

@@ -38,7 +38,7 @@ final class Mutants {
                     "direct-write-to-uncheckpointed-segment",
                     LOG + "write/DirectSegmentWrites.java",
                     HistoryProbe.class,
-                    List.of(new Edit("direct.baseOffset() == checkpointedSegment", "direct.baseOffset() >= 0"))),
+                    List.of(new Edit("direct.segmentNumber() == checkpointedSegment", "direct.segmentNumber() >= 0"))),
             new Mutant(
                     "direct-entries-overwritten-before-replay",
                     LOG + "segment/ActiveSegment.java",
@@ -123,7 +123,7 @@ final class Mutants {
                     LOG + "replica/SegmentState.java",
                     HistoryProbe.class,
                     List.of(new Edit(
-                            "unpinned(startOffset), log.retainedFromIndex, bounds.baseOffset()",
+                            "unpinned(startOffset), log.retainedFromIndex, bounds.segmentNumber()",
                             "log.segments.control().logStartOffset(), log.retainedFromIndex, Long.MAX_VALUE"))),
             new Mutant(
                     "term-lost-on-log-reset",

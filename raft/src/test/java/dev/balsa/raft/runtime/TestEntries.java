@@ -14,11 +14,14 @@ final class TestEntries implements EntryFactory {
     /** The text that proposes a control entry. */
     static final String ROLL = "(roll)";
 
+static final String SHARE = "(share)";
+
     record Text(String text) implements Proposal {
         @Override
         public boolean isData() {
-            return !text.equals(ROLL);
-        }
+            return !text.equals(ROLL) && !isShare(); }
+
+@Override public boolean isShare() { return text.startsWith(SHARE); }
 
         @Override
         public int sizeBytes() {
@@ -39,7 +42,7 @@ final class TestEntries implements EntryFactory {
         return new Entry(
                 index,
                 term,
-                proposal.isData() ? EntryKind.DATA : EntryKind.ROLL,
+                proposal.isData() ? EntryKind.DATA : proposal.isShare() ? EntryKind.SHARE : EntryKind.ROLL,
                 text.getBytes(StandardCharsets.UTF_8),
                 null);
     }

@@ -136,7 +136,7 @@ final class TestListener implements GroupListener {
     List<String> texts() {
         List<String> texts = new ArrayList<>(snapshots == null ? List.of() : snapshots.base());
         committed.stream()
-                .filter(entry -> entry.kind() == EntryKind.DATA)
+                .filter(entry -> entry.kind().isClientLoad())
                 .map(TestEntries::text)
                 .forEach(texts::add);
         return texts;
