@@ -33,6 +33,7 @@ import dev.balsa.broker.partition.producerstate.ProducerSnapshots;
 import dev.balsa.broker.partition.producerstate.ProducerStateSaver;
 import dev.balsa.broker.partition.producerstate.ProducerStateStore;
 import dev.balsa.broker.partition.producerstate.SavedQueues;
+import dev.balsa.broker.partition.queue.LostQueueState;
 import dev.balsa.broker.partition.queue.PartitionQueues;
 import dev.balsa.broker.partition.queue.QueueHost;
 import dev.balsa.broker.partition.queue.QueuePath;
@@ -95,6 +96,7 @@ public final class PartitionReplica implements TransactionParticipant {
     private final ReassignmentDriver reassignment;
     private final ControlPath control;
     private final QueuePath queues;
+    private final LostQueueState lostQueues;
     private final RecordDeletion deletion;
     private final LogRetention retention;
     private final SegmentPin pin;
@@ -154,7 +156,7 @@ public final class PartitionReplica implements TransactionParticipant {
         this.reassignment =
                 new ReassignmentDriver(group, dependencies.targetAssignments().apply(group.id()));
         this.control = new ControlPath(group, leadership);
-        this.queues = new QueuePath(new QueueHost(
+        QueueHost queueHost = new QueueHost(
                 group,
                 descriptor.topicId(),
                 partition,
@@ -165,7 +167,9 @@ public final class PartitionReplica implements TransactionParticipant {
                 dependencies.clock(),
                 dependencies.coldReads().general(),
                 dependencies.retention(),
-                dependencies.queues()));
+                dependencies.queues());
+        this.lostQueues = new LostQueueState(queueHost, producers, log);
+        this.queues = new QueuePath(queueHost, lostQueues);
         this.deletion = new RecordDeletion(reads, control);
         this.tiering = new ReplicaTiering(
                 new TieredReplica(
@@ -455,6 +459,11 @@ public final class PartitionReplica implements TransactionParticipant {
      */
     public String corruptObject() {
         return tiering.lostState().orElseGet(() -> reads.corruptObject(view.logStartOffset()));
+    }
+
+    /** As {@link LostQueueState#problem}. */
+    public String lostQueueState() {
+        return lostQueues.problem();
     }
 
     /** As {@link PartitionLog#releaseBefore}. */

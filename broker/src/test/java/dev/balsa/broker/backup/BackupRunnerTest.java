@@ -62,13 +62,17 @@ class BackupRunnerTest {
     }
 
     @Test
-void capturesQueuesBeforeAnyRecords() {
-cluster.createTopics("jobs");
-assertEnds(BackupJobState.BACKUP_JOB_STATE_COMPLETE, 1);
-assertEquals(List.of("CAPTURE " + GroupTopic.NAME, "CAPTURE_QUEUES jobs", "CAPTURE orders", "CAPTURE jobs"), cluster.steps.stream().filter(step -> step.startsWith("CAPTURE")).toList());
-}
+    void capturesQueuesBeforeAnyRecords() {
+        cluster.createTopics("jobs");
+        assertEnds(BackupJobState.BACKUP_JOB_STATE_COMPLETE, 1);
+        assertEquals(
+                List.of("CAPTURE " + GroupTopic.NAME, "CAPTURE_QUEUES jobs", "CAPTURE orders", "CAPTURE jobs"),
+                cluster.steps.stream()
+                        .filter(step -> step.startsWith("CAPTURE"))
+                        .toList());
+    }
 
-@Test
+    @Test
     void cutsAgainIfTheFirstTransactionBeginsDuringTheCut() {
         once("CAPTURE orders", () -> cluster.createTopics(TRANSACTIONS), false);
         assertEnds(BackupJobState.BACKUP_JOB_STATE_COMPLETE, 1);

@@ -191,7 +191,7 @@ final class ScriptedBackupCluster implements Controller, LeaderLookup, BackupPee
         for (long group : request.getGroupIdsList()) {
             var result = response.addResultsBuilder();
             result.setHasQueues(step.equals("CHECK") && "jobs".equals(topicOfGroup.get(group)));
-perform(step, group).ifPresent(result::setError);
+            perform(step, group).ifPresent(result::setError);
         }
         return CompletableFuture.completedFuture(response.build());
     }

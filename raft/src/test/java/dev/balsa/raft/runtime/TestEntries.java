@@ -14,14 +14,18 @@ final class TestEntries implements EntryFactory {
     /** The text that proposes a control entry. */
     static final String ROLL = "(roll)";
 
-static final String SHARE = "(share)";
+    static final String SHARE = "(share)";
 
     record Text(String text) implements Proposal {
         @Override
         public boolean isData() {
-            return !text.equals(ROLL) && !isShare(); }
+            return !text.equals(ROLL) && !isShare();
+        }
 
-@Override public boolean isShare() { return text.startsWith(SHARE); }
+        @Override
+        public boolean isShare() {
+            return text.startsWith(SHARE);
+        }
 
         @Override
         public int sizeBytes() {

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.balsa.raft.core.RaftStatus;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
-import dev.balsa.raft.log.EntryKind;
 import dev.balsa.raft.log.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;

@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Produces this broker's {@link BrokerReport} by probing its disks, peers and followers. Thread-safe; never blocks. */
 public final class BrokerInspector {
@@ -187,13 +188,18 @@ public final class BrokerInspector {
         private BrokerReport report() {
             DiskStats stats = sources.stats().get();
             boolean stalled = !syncs.stream().allMatch(Future::isDone);
+            Stream<String> lostQueues = sources.replicas().all().stream()
+                    .map(PartitionReplica::lostQueueState)
+                    .filter(loss -> !loss.isEmpty())
+                    .limit(1);
             return new BrokerReport(
                     sources.self(),
                     sources.ready().getAsBoolean(),
                     metadataVersion,
                     new BrokerReport.Disk(stats.health(), stalled, stats.corruptRanges(), stats.repairedRanges()),
                     pings.keySet().stream().filter(this::isUnreachable).toList(),
-                    sources.divergences().get(),
+                    Stream.concat(sources.divergences().get().stream(), lostQueues)
+                            .toList(),
                     sources.compactionFailures().get(),
                     sources.expiry().get(),
                     sources.conditions().get(),

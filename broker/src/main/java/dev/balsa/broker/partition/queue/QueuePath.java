@@ -1,7 +1,9 @@
 package dev.balsa.broker.partition.queue;
 
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.common.PartitionLeadership;
+import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
 import dev.balsa.raft.log.Entry;
 import dev.balsa.raft.log.EntryKind;
@@ -19,6 +21,7 @@ public final class QueuePath implements PartitionQueues {
     }
 
     private final QueueHost host;
+    private final LostQueueState loss;
     /** Null unless this replica leads a partition with queues. */
     private @Nullable QueueLeader leader;
     /** Whether this replica leads and has applied an entry of its term. */
@@ -27,7 +30,8 @@ public final class QueuePath implements PartitionQueues {
     private boolean hasLogChanged;
     private long chargedBytes;
 
-    public QueuePath(QueueHost host) {
+    public QueuePath(QueueHost host, LostQueueState loss) {
+        this.loss = loss;
         this.host = host;
     }
 
@@ -70,7 +74,7 @@ public final class QueuePath implements PartitionQueues {
     public CompletableFuture<List<QueueStats>> stats() {
         CompletableFuture<List<QueueStats>> done = new CompletableFuture<>();
         host.group().execute(() -> {
-            List<CompletableFuture<QueueStats>> parts = isReady
+            List<CompletableFuture<QueueStats>> parts = isReady && !loss.isLost()
                     ? host.policies().stream()
                             .map(policy -> leader().describe(policy))
                             .toList()
@@ -89,6 +93,7 @@ public final class QueuePath implements PartitionQueues {
 
     private void followMetadata() {
         if (isReady
+                && !loss.isLost()
                 && (leader != null
                         || host.hasState().getAsBoolean()
                         || !host.policies().isEmpty())) {
@@ -116,6 +121,9 @@ public final class QueuePath implements PartitionQueues {
             if (!isReady) {
                 PartitionLeadership leadership = host.leadership();
                 throw (leadership.isLeader() ? leadership.notYetReady() : leadership.notLeader()).toException();
+            }
+            if (loss.isLost()) {
+                throw Failure.of(ErrorReason.NO_LEADER, loss.describe()).toException();
             }
             call.start(leader(), done);
         } catch (FailureException e) {
@@ -172,6 +180,9 @@ public final class QueuePath implements PartitionQueues {
     }
 
     public void tick() {
+        if (loss.tick()) {
+            followMetadata();
+        }
         if (leader != null) {
             leader.tick();
         }
@@ -179,7 +190,7 @@ public final class QueuePath implements PartitionQueues {
 
     /** The time until a lock, a delay or a retry is due, or {@link Long#MAX_VALUE}. */
     public long sleepNanos() {
-        return leader == null ? Long.MAX_VALUE : leader.sleepNanos();
+        return leader == null ? loss.sleepNanos() : leader.sleepNanos();
     }
 
     public boolean hasWaitingClients() {

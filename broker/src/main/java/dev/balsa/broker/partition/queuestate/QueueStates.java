@@ -40,11 +40,14 @@ public final class QueueStates {
         QueueState state = queues.get(id);
         if (state != null) {
             heapBytes -= state.heapBytes();
-        } else if (change instanceof QueueChange.Reset) {
-            state = new QueueState(0);
+        } else if (change instanceof QueueChange.Reset
+                || change instanceof QueueChange.Put
+                || change instanceof QueueChange.Finish) {
+            // A replica that has lost its state misses the Reset, but replays every change to the records in its
+            // segments.
+            state = new QueueState(change instanceof QueueChange.Finish finish ? finish.firstOffset() : 0);
             queues.put(id, state);
         } else {
-            // This replica has lost the state. Starting over repeats records, whereas a partial state would skip some.
             return;
         }
         changed.add(id);

@@ -46,14 +46,18 @@ class RetentionPlanTest {
     }
 
     @Test
-void shareEntriesCountOnlyTowardLocalRetention() {
-List<SegmentExtent> drained = List.of(new SegmentExtent(0, 10, 100, 1, 1), new SegmentExtent(10, 20, 1_000, 2, 2, 900), new SegmentExtent(20, 20, 1_000, 3, 3, 1_000));
+    void shareEntriesCountOnlyTowardLocalRetention() {
+        List<SegmentExtent> drained = List.of(
+                new SegmentExtent(0, 10, 100, 1, 1),
+                new SegmentExtent(10, 20, 1_000, 2, 2, 900),
+                new SegmentExtent(20, 20, 1_000, 3, 3, 1_000));
 
-assertFalse(RetentionPlan.of(drained, new RetentionPolicy(-1, 101, 1_000, NEVER), 0, 1_000, 5, NEVER).advancesLogStart());
-assertEquals(20, new TieringPolicy(TieringPolicy.Mode.UPLOAD, -1, 101).expiredOffset(drained, 5, NEVER));
-}
+        assertFalse(RetentionPlan.of(drained, new RetentionPolicy(-1, 101, 1_000, NEVER), 0, 1_000, 5, NEVER)
+                .advancesLogStart());
+        assertEquals(20, new TieringPolicy(TieringPolicy.Mode.UPLOAD, -1, 101).expiredOffset(drained, 5, NEVER));
+    }
 
-@Test
+    @Test
     void segmentsExpireByNewestEntry() {
         assertEquals(NONE, plan(1_000, -1, 10_000, 0, 2_900).logStartOffset());
         assertEquals(10, plan(1_000, -1, 10_000, 0, 2_901).logStartOffset());
