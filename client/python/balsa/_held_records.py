@@ -31,6 +31,7 @@ class HeldRecords:
     """The deliveries of a worker, from their arrival until their outcome is confirmed. Has no clock, I/O or locking."""
 
     def __init__(self, concurrency: int, retry_for: float) -> None:
+        self.requesting = False
         self._concurrency = concurrency
         self._retry_for = retry_for
         self._all: set[Held] = set()
@@ -85,9 +86,12 @@ class HeldRecords:
         for held in list(self._waiting):
             # A later delivery may be the last, and releasing it would dead-letter the record.
             if now - held.since >= _MAX_WAITING_SECONDS and held.delivery.delivery_count == 1:
+                self._mean_duration = None
+                # A request in flight would receive the record again.
+                if self.requesting:
+                    break
                 self._waiting.remove(held)
                 held.finished = True
-                self._mean_duration = None
                 release = Acknowledgement(held.delivery.receipt, "release", "the worker was busy", delay=0)
                 due.append(Outgoing(held, release, now))
         return due + [

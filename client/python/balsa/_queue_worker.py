@@ -112,8 +112,10 @@ class QueueWorker:
     def _await_demand(self) -> int:
         """Returns 0 when the worker stops."""
         with self._changed:
+            self._records.requesting = False
             self._changed.wait_for(lambda: self._stopping.is_set() or self._records.demand())
-            return 0 if self._stopping.is_set() else self._records.demand()
+            self._records.requesting = not self._stopping.is_set()
+            return self._records.demand() if self._records.requesting else 0
 
     def _finish(self, held: Held, error: BaseException | None) -> None:
         def finish() -> None:

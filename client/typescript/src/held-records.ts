@@ -22,6 +22,8 @@ export interface Outgoing {
 
 /** The deliveries of a worker, from their arrival until their outcome is confirmed. Has no clock or I/O. */
 export class HeldRecords {
+  /** Whether a receive is in flight. */
+  requesting = false;
   readonly #concurrency: number;
   readonly #retryForMs: number;
   readonly #all = new Set<Held>();
@@ -82,9 +84,11 @@ export class HeldRecords {
     for (const held of this.#waiting) {
       // A later delivery may be the last, and releasing it would dead-letter the record.
       if (now - held.receivedAt < MAX_WAITING_MS || held.delivery.deliveryCount > 1) continue;
+      this.#meanHandlerMs = undefined;
+      // A request in flight would receive the record again.
+      if (this.requesting) break;
       this.#waiting.delete(held);
       held.finished = true;
-      this.#meanHandlerMs = undefined;
       due.push({ held, outcome: { type: 'release', reason: 'the worker was busy', delayMs: 0 }, since: now });
     }
     for (const held of this.#all) {

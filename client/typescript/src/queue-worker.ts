@@ -88,6 +88,7 @@ export class QueueWorker {
         await this.#nextChange(signal);
         continue;
       }
+      this.#records.requesting = true;
       try {
         const deliveries = await this.#calls.receive(this.#records.demand, RECEIVE_WAIT_MS, this.#ended.signal);
         for (const delivery of deliveries) this.#records.add(delivery, now());
@@ -98,6 +99,7 @@ export class QueueWorker {
         else if (failures % 60 === 0) this.#cluster.warn(error);
         await pause(Math.min(++failures * TICK_MS, 1_000), signal);
       }
+      this.#records.requesting = false;
     }
     this.#receiving = false;
     this.#advance();

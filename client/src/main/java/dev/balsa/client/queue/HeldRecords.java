@@ -26,6 +26,7 @@ final class HeldRecords {
     private final List<Outgoing> finished = new ArrayList<>();
     private final List<Outgoing> retries = new ArrayList<>();
     private int running;
+    private boolean requesting;
     /** A moving average; negative while unknown. */
     private double handlerMs = -1;
 
@@ -58,6 +59,16 @@ final class HeldRecords {
         int unfinished = running + waiting.size();
         int room = concurrency + prefetch - unfinished;
         return room > prefetch / 4 && all.size() - unfinished < MAX_UNCONFIRMED ? room : 0;
+    }
+
+    /** Returns the demand for a request that is in flight until {@link #endRequest}. */
+    int beginRequest() {
+        requesting = true;
+        return demand();
+    }
+
+    void endRequest() {
+        requesting = false;
     }
 
     int size() {
@@ -106,9 +117,11 @@ final class HeldRecords {
             Held held = each.next();
             // A later delivery may be the last, and releasing it would dead-letter the record.
             if (nowMs - held.receivedAtMs >= MAX_WAITING_MS && held.delivery.deliveryCount() == 1) {
-                each.remove();
-                held.finished = true;
-                handlerMs = -1;
+handlerMs = -1;
+// A request in flight would receive the record again.
+if (requesting) { break; }
+each.remove();
+held.finished = true;
                 due.add(new Outgoing(
                         held,
                         Acknowledgement.release(held.delivery.receipt(), "the worker was busy", Duration.ZERO),

@@ -124,7 +124,7 @@ public final class QueueWorker implements AutoCloseable {
     private void receiveRecords() throws InterruptedException {
         int failures = 0;
         while (true) {
-            Integer demand = when(hasDemand, () -> isStopping() || records.demand() > 0, records::demand);
+            Integer demand = when(hasDemand, () -> isStopping() || records.demand() > 0, records::beginRequest);
             if (demand == null || isStopping()) {
                 break;
             }
@@ -143,10 +143,10 @@ public final class QueueWorker implements AutoCloseable {
                 }
                 if (stopping.await(backoff.delayMs(++failures), TimeUnit.MILLISECONDS)) {
                     break;
-                }
-            }
-        }
-        update(() -> receiving = false);
+}
+} finally { update(records::endRequest); }
+}
+update(() -> { records.endRequest(); receiving = false; });
     }
 
     private void handleRecords() {

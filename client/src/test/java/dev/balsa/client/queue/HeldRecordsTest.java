@@ -47,6 +47,17 @@ class HeldRecordsTest {
     }
 
     @Test
+    void stalledWorkerDoesNotReleaseRecordsToItsOwnRequest() {
+        finish(start(), 0);
+        add(1);
+        records.beginRequest();
+        assertEquals(List.of(), records.takeDue(1_000));
+        records.endRequest();
+        assertEquals(63, records.demand());
+        assertEquals(1, records.takeDue(1_100).size());
+    }
+
+    @Test
     void doesNotStartARecordWhoseLockIsLost() {
         add(2);
         assertTrue(records.settle(records.takeDue(10_000).get(0), STALE, LOCK_MS, 10_000));
