@@ -95,7 +95,8 @@ class Queue(_message.Message):
     counts: QueueCounts
     unavailable_partitions: int
     partitions: _containers.RepeatedCompositeFieldContainer[QueuePartition]
-    def __init__(self, *, group: str | None = ..., topic: str | None = ..., key_ordered: bool | None = ..., dead_letter_topic: str | None = ..., counts: QueueCounts | None = ..., unavailable_partitions: int | None = ..., partitions: _t.Iterable[QueuePartition] | None = ...) -> None: ...
+    redrive: bool
+    def __init__(self, *, group: str | None = ..., topic: str | None = ..., key_ordered: bool | None = ..., dead_letter_topic: str | None = ..., counts: QueueCounts | None = ..., unavailable_partitions: int | None = ..., partitions: _t.Iterable[QueuePartition] | None = ..., redrive: bool | None = ...) -> None: ...
 
 class QueuePartition(_message.Message):
     partition: int
@@ -164,4 +165,5 @@ class RedriveQueueRequest(_message.Message):
 class RedriveQueueResponse(_message.Message):
     redriven: int
     next_page_token: str
-    def __init__(self, *, redriven: int | None = ..., next_page_token: str | None = ...) -> None: ...
+    skipped: int
+    def __init__(self, *, redriven: int | None = ..., next_page_token: str | None = ..., skipped: int | None = ...) -> None: ...

@@ -117,11 +117,13 @@ final class HeldRecords {
             Held held = each.next();
             // A later delivery may be the last, and releasing it would dead-letter the record.
             if (nowMs - held.receivedAtMs >= MAX_WAITING_MS && held.delivery.deliveryCount() == 1) {
-handlerMs = -1;
-// A request in flight would receive the record again.
-if (requesting) { break; }
-each.remove();
-held.finished = true;
+                handlerMs = -1;
+                // A request in flight would receive the record again.
+                if (requesting) {
+                    break;
+                }
+                each.remove();
+                held.finished = true;
                 due.add(new Outgoing(
                         held,
                         Acknowledgement.release(held.delivery.receipt(), "the worker was busy", Duration.ZERO),

@@ -143,10 +143,15 @@ public final class QueueWorker implements AutoCloseable {
                 }
                 if (stopping.await(backoff.delayMs(++failures), TimeUnit.MILLISECONDS)) {
                     break;
-}
-} finally { update(records::endRequest); }
-}
-update(() -> { records.endRequest(); receiving = false; });
+                }
+            } finally {
+                update(records::endRequest);
+            }
+        }
+        update(() -> {
+            records.endRequest();
+            receiving = false;
+        });
     }
 
     private void handleRecords() {

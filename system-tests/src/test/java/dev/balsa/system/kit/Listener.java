@@ -3,6 +3,10 @@ package dev.balsa.system.kit;
 import dev.balsa.chaos.kit.cluster.Polling;
 import dev.balsa.client.consumer.BalsaConsumer;
 import dev.balsa.client.producer.BalsaProducer;
+import dev.balsa.client.queue.Acknowledgement;
+import dev.balsa.client.queue.Delivery;
+import dev.balsa.client.queue.QueueConsumer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -20,6 +24,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -128,6 +133,43 @@ enum Listener {
                         "abort",
                         producer::abortTransaction),
                 () -> producer.close(Duration.ZERO));
+    }
+
+    /** Reads {@code orders} as a queue of {@code billing}. Its commit accepts the last poll, and throws any error. */
+    Reader queueReader(Control control) {
+        Map<String, Object> options = options(control, "group.id=billing");
+        if (this == KAFKA) {
+            var consumer = new KafkaShareConsumer<>(options, new StringDeserializer(), new StringDeserializer());
+            consumer.subscribe(List.of("orders"));
+            return new Reader(
+                    () -> {
+                        List<String> values = new ArrayList<>();
+                        consumer.poll(POLL).forEach(record -> values.add(record.value()));
+                        return values;
+                    },
+                    () -> consumer.commitSync()
+                            .values()
+                            .forEach(result -> result.ifPresent(error -> {
+                                throw error;
+                            })),
+                    consumer::close,
+                    List.of(),
+                    new ArrayList<>());
+        }
+        var queue = new QueueConsumer(options, "orders");
+        List<Delivery> held = new ArrayList<>();
+        return new Reader(
+                () -> {
+                    held.clear();
+                    held.addAll(queue.receive(100, POLL));
+                    return held.stream()
+                            .map(each -> new String(each.record().value(), StandardCharsets.UTF_8))
+                            .toList();
+                },
+                () -> held.forEach(each -> queue.acknowledge(Acknowledgement.accept(each.receipt()))),
+                queue::close,
+                List.of(),
+                new ArrayList<>());
     }
 
     /** @param commitsOnRevocation whether it commits in its rebalance listener */

@@ -11,8 +11,13 @@ import dev.balsa.chaos.kit.cluster.Topics;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.common.net.GrpcChannels;
+import dev.balsa.proto.v1.AlterConfigsRequest;
+import dev.balsa.proto.v1.ConfigResourceType;
+import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.InitProducerRequest;
+import dev.balsa.proto.v1.ListConfigResourcesRequest;
+import dev.balsa.proto.v1.OptionChange;
 import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ProducerSequence;
@@ -76,6 +81,49 @@ class RequestFaultsTest extends SharedCluster {
         }
         assertEquals(4, kit.values("orders").size());
         kit.assertFindings("");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void rulesHitTheRequestsOfAQueue(Listener listener) {
+        ManagedChannel channel =
+                GrpcChannels.builder(kit.addresses.grpc().split(",", -1)[0]).build();
+        try {
+            var configs = ConfigServiceGrpc.newBlockingStub(channel);
+            var type = ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP;
+            var options = AlterConfigsRequest.newBuilder().setType(type).setName("billing");
+            Map.of(
+                            "share.auto.offset.reset",
+                            "earliest",
+                            "share.record.lock.duration.ms",
+                            "1000",
+                            "share.heartbeat.interval.ms",
+                            "100")
+                    .forEach((name, value) -> options.addChangesBuilder()
+                            .setName(name)
+                            .setValue(value)
+                            .setOperation(OptionChange.Operation.OPERATION_SET));
+            var _ = configs.alterConfigs(options.build());
+            kit.post("/records", "{'topic': 'orders', 'records': ['o-1']}");
+            kit.rule("'on': 'receive', 'do': 'lose_response', 'topic': 'orders', 'group': 'billing'");
+            kit.rule(
+                    "'on': 'acknowledge', 'do': 'error', 'error': 'INVALID_REQUEST', 'applied': true, 'topic': 'orders'");
+            try (var reader = listener.queueReader(kit)) {
+                reader.pollUntilCount(1);
+                assertContains(
+                        kit.send("POST", "/drain", "{'group': 'billing', 'timeout_ms': 1}")
+                                .body(),
+                        "1 unfinished");
+                assertThrows(RuntimeException.class, reader.commit()::run);
+                kit.post("/drain", "{'group': 'billing'}");
+            }
+            kit.assertFindings("");
+            kit.post("/reset", "");
+            var listing = ListConfigResourcesRequest.newBuilder().setType(type).build();
+            Awaitility.await().until(() -> configs.listConfigResources(listing).getNamesCount() == 0);
+        } finally {
+            channel.shutdownNow();
+        }
     }
 
     @ParameterizedTest

@@ -6,18 +6,25 @@ import dev.balsa.proto.fault.v1alpha1.ExpireMemberRequest;
 import dev.balsa.proto.fault.v1alpha1.FaultServiceGrpc;
 import dev.balsa.proto.v1.AbortTransactionRequest;
 import dev.balsa.proto.v1.AbortTransactionResponse;
+import dev.balsa.proto.v1.AlterConfigsRequest;
+import dev.balsa.proto.v1.ConfigResourceType;
+import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.DeleteGroupRequest;
 import dev.balsa.proto.v1.DescribeGroupRequest;
 import dev.balsa.proto.v1.DescribeGroupResponse;
+import dev.balsa.proto.v1.DescribeQueueRequest;
 import dev.balsa.proto.v1.FetchOffsetsRequest;
 import dev.balsa.proto.v1.FetchedOffset;
 import dev.balsa.proto.v1.GroupMember;
 import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.GroupState;
+import dev.balsa.proto.v1.ListConfigResourcesRequest;
 import dev.balsa.proto.v1.ListGroupsRequest;
 import dev.balsa.proto.v1.ListTransactionsRequest;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionError;
+import dev.balsa.proto.v1.Queue;
+import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.TopicMetadata;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
@@ -93,7 +100,7 @@ public final class Groups {
     }
 
     /**
-     * Waits until the group has committed every record of its topics, except those of aborted transactions.
+     * Waits until the group has committed or finished every record of its topics, except those of aborted transactions.
      *
      * @param named the topics, or empty for those that the group subscribes to or has offsets for
      */
@@ -105,11 +112,56 @@ public final class Groups {
                 () -> {
                     rest.set(find(group)
                             .map(found -> backlog(found, named))
+                            .or(() -> queueBacklog(group, named))
                             .orElseGet(() -> String.valueOf(
                                     Topology.unknown("group", group, names()).getMessage())));
                     return rest.get().isEmpty();
                 },
                 rest::get);
+    }
+
+    /** Describes the first queue with unfinished records, or has an empty string. Absent without a share group. */
+    private Optional<String> queueBacklog(String group, List<String> named) {
+        var request = DescribeQueueRequest.newBuilder().setGroup(group).build();
+        return rpc.callUnless(ErrorReason.UNKNOWN_GROUP, QueueServiceGrpc.getDescribeQueueMethod(), request)
+                .map(found -> {
+                    String subject = "group " + Arguments.quoted(group);
+                    Set<String> missing = new TreeSet<>(named);
+                    for (Queue queue : found.getQueuesList()) {
+                        boolean isAwaited = named.isEmpty() ? !queue.getRedrive() : missing.remove(queue.getTopic());
+                        if (isAwaited && (queue.getCounts().getBacklog() > 0 || queue.getUnavailablePartitions() > 0)) {
+                            return subject + " has " + queue.getCounts().getBacklog() + " unfinished records, "
+                                    + queue.getCounts().getLocked() + " of them locked, and "
+                                    + queue.getUnavailablePartitions() + " unavailable partitions in "
+                                    + queue.getTopic();
+                        }
+                    }
+                    return missing.isEmpty() ? "" : subject + " has no queue on " + missing + "; start its consumer";
+                });
+    }
+
+    /** Removes the options of all groups, which exist apart from the groups. */
+    public void clearOptions() {
+        ConfigResourceType type = ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP;
+        String token = "";
+        do {
+            var page = rpc.call(
+                    ConfigServiceGrpc.getListConfigResourcesMethod(),
+                    ListConfigResourcesRequest.newBuilder()
+                            .setType(type)
+                            .setPageToken(token)
+                            .build());
+            for (String group : page.getNamesList()) {
+                rpc.call(
+                        ConfigServiceGrpc.getAlterConfigsMethod(),
+                        AlterConfigsRequest.newBuilder()
+                                .setType(type)
+                                .setName(group)
+                                .setReplace(true)
+                                .build());
+            }
+            token = page.getNextPageToken();
+        } while (!token.isEmpty());
     }
 
     /** Describes the first partition with uncommitted records, or returns an empty string. */

@@ -164,6 +164,7 @@ public final class TestKit implements AutoCloseable {
                                     groups.transactionalIds(List.of(TransactionState.TRANSACTION_STATE_ONGOING)),
                                     groups::abort);
                             Polling.onAll(groups.names(), groups::delete);
+                            groups.clearOptions();
                         },
                         () -> Polling.onAll(topics.names(), topics::delete)),
                 Runnable::run);

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The faults of {@code balsa test}. Each strikes at a request of the program, so it never misses a short run. */
@@ -55,7 +56,7 @@ public enum Scenario {
     private final List<Object> effect;
 
     /**
-     * @param operation null for produce, or for fetch if the program writes nothing
+     * @param operation null for the first of produce, fetch and acknowledge that the program sends
      * @param effect the rule's "do" and its further fields; none for a fault that strikes while a request is held
      */
     Scenario(@Nullable Operation operation, String description, Object... effect) {
@@ -90,7 +91,10 @@ public enum Scenario {
     Operation operation(Map<Operation, Integer> counts) {
         return operation != null
                 ? operation
-                : counts.getOrDefault(Operation.PRODUCE, 0) > 0 ? Operation.PRODUCE : Operation.FETCH;
+                : Stream.of(Operation.PRODUCE, Operation.FETCH, Operation.ACKNOWLEDGE)
+                        .filter(each -> counts.getOrDefault(each, 0) > 0)
+                        .findFirst()
+                        .orElse(Operation.FETCH);
     }
 
     boolean appliesTo(Map<Operation, Integer> counts) {
