@@ -184,7 +184,7 @@ final class RequestGenerator {
 
     private long number(String name) {
         if (isHostile()) {
-            mayWait |= name.equals("max_wait_ms");
+            mayWait |= name.endsWith("wait_ms");
             return extreme();
         }
         return switch (name) {

@@ -308,6 +308,19 @@ class QueueLeaderTest {
     }
 
     @Test
+    void watchFiresIfReadsKeepFailing() {
+        replica.queueMemory.records.add(1L << 40);
+        var watch = queue.queues.watch(ID, 1);
+        queue.produce("a");
+        assertFalse(watch.isDone());
+        for (int i = 0; i < 5; i++) {
+            queue.advanceMs(1_000);
+        }
+        assertTrue(watch.isDone());
+        replica.queueMemory.records.add(-(1L << 40));
+    }
+
+    @Test
     void deadLetterFollowsTheCommitAndSurvivesFailures() {
         var _ = queue.start("", 0, holdFirstOf("ab").ack(REJECT, 0));
         replica.group.run();
