@@ -130,7 +130,7 @@ public final class QueueApi {
                 });
     }
 
-    /** Returns one result per acknowledgement. Fails as a whole only if the request is too large or the group denied. */
+    /** Returns one result per acknowledgement. Fails as a whole only if it is too large or the group is denied. */
     public CompletableFuture<AcknowledgeResponse> acknowledge(RequestContext context, AcknowledgeRequest request) {
         return intercepted.acknowledge(context, request, () -> serveAcknowledge(context, request));
     }

@@ -58,7 +58,7 @@ public final class RedriveApi {
         this.accessControl = accessControl;
     }
 
-    /** Sends back one page. A dead letter that cannot be written stays in the queue, and fails the call that meets it first. */
+    /** Sends back one page. A dead letter that cannot be written stays in the queue, and fails the next page. */
     public CompletableFuture<RedriveQueueResponse> redrive(
             RequestContext context, RedriveQueueRequest request, Producer producer) {
         String group = request.getGroup();

@@ -32,7 +32,7 @@ public final class CallLimiter implements ServerInterceptor {
 
     private final Set<String> hot;
 
-    /** @param hot the services and methods whose requests are parsed on network threads; all others queue for a worker */
+    /** @param hot services and methods whose requests are parsed on network threads; others queue for a worker */
     public CallLimiter(Set<String> hot) {
         this.hot = hot;
     }
