@@ -413,6 +413,10 @@ public final class SimulatedRun {
             retention.start();
         }
         classicMembers.forEach(ClassicGroupClient::start);
+        Optional<SimulatedShareGroup> shareGroup = Optional.ofNullable(queues)
+                .filter(_ -> features.contains(Feature.CLASSIC_GROUPS))
+                .map(_ -> new SimulatedShareGroup(context, machines));
+        shareGroup.ifPresent(SimulatedShareGroup::start);
         Optional<TieringLoad> tiering = archive(context.workload(), features)
                 .map(_ -> new TieringLoad(context, topicConfigs, features, coverage));
         Optional<SimulatedBackups> backups = Optional.ofNullable(backupLoad).map(this::startBackups);
@@ -442,6 +446,7 @@ public final class SimulatedRun {
             await("the healthy cluster has served a probe", SETTLE_MS, services::isSatisfied);
         }
         classicMembers.forEach(ClassicGroupClient::stop);
+        shareGroup.ifPresent(SimulatedShareGroup::finish);
         if (retention != null) {
             retention.stop();
         }

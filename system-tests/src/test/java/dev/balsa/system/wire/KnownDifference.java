@@ -46,6 +46,18 @@ enum KnownDifference {
             "OffsetFetch <(future epoch|unknown member)> .*: (STALE_MEMBER_EPOCH|UNKNOWN_MEMBER_ID) / NONE"),
     NEGATIVE_OFFSETS("Negative offsets", "OffsetFetch <negative offset> .*committed_offset: -2 / -1"),
     PENDING_FIRST_OFFSET("Pending first offset", "OffsetFetch <transaction, all> .*: absent / UNSTABLE_OFFSET_COMMIT"),
+    SHARE_ASSIGNMENTS("Share assignments", "ShareGroupHeartbeat <plain> .assignment: null / present"),
+    SHARE_START_OFFSETS(
+            "Share start offsets",
+            "DescribeShareGroupOffsets <drained> .*start_offset: [1-4] / 5",
+            "DescribeShareGroupOffsets <unacknowledged> .*(lag: -1 / 0|start_offset: -1 / 1)"),
+    SHARE_GROUP_WITHOUT_QUEUES(
+            "Share group without queues", "ShareGroupDescribe <without offsets> .*: NONE / GROUP_ID_NOT_FOUND"),
+    EMPTY_SHARE_FETCHES("Empty share fetches", "ShareFetch <drained> .responses: absent / present"),
+    INVALID_ACKNOWLEDGEMENTS(
+            "Invalid acknowledgements",
+            "ShareAcknowledge <undelivered> .*: INVALID_REQUEST / INVALID_RECORD_STATE",
+            "ShareAcknowledge <unknown type> .*current_leader.*: (0|known) / -1"),
     PRODUCER_EPOCHS(
             "Producer epochs", "(InitProducerId|EndTxn|DescribeTransactions) .*producer_epoch: [1-9]\\d* / [1-9]\\d*"),
     WRONG_PRODUCER(

@@ -39,9 +39,15 @@ final class ShareSequence {
         });
         pair.call(pair.any(describe(), offsets(), allOffsets(), deleteOffsets(topic))
                 .labeled("missing group"));
-        pair.onEach(side -> side.await(
-                join(WORKER, topic),
-                joined -> !Trees.values(joined, "partitions").isEmpty()));
+        String late = pair.name("late");
+        awaitAssignment(join(WORKER, topic).with("group_id: %s", late));
+        pair.call(fetch(0, 200).variant("starts at the end", "group_id: %s", late));
+        pair.call(offsets().variant("unacknowledged", "group_id: %s", late));
+        pair.call(acknowledge(-1, 0, ACCEPT).variant("close", "group_id: %s, topics: []", late));
+        pair.call(heartbeat(WORKER, -1).with("group_id: %s", late));
+        // Kafka resolves the latest offset in the background, and might skip the next record.
+        pair.call(alter(topic, 0, 1).labeled("new group"));
+        awaitAssignment(join(WORKER, topic));
         work();
         for (int step = 0; step < 8; step++) {
             pair.call(pair.any(ofStranger(), ofTool(), ofOtherType()));
@@ -51,11 +57,13 @@ final class ShareSequence {
         administer();
     }
 
+    private void awaitAssignment(Request join) {
+        pair.onEach(side ->
+                side.await(join, joined -> !Trees.values(joined, "partitions").isEmpty()));
+    }
+
     private void work() {
-        // The group starts after the record that it found.
-        pair.call(fetch(sessionEpoch++, 500));
-        pair.onEach(side -> side.await(
-                offsets(), found -> Trees.values(found, "start_offset").contains("1")));
+
         for (int offset = 1; offset <= RECORDS; offset++) {
             pair.call(TopicRequests.produce(topic));
             int type = RELEASE;
@@ -67,8 +75,11 @@ final class ShareSequence {
                 pair.call(acknowledge(sessionEpoch++, offset, type));
             }
         }
+        pair.call(emptyFetch());
+        pair.onEach(side ->
+                side.await(offsets(), found -> Trees.values(found, "lag").contains("0")));
+        pair.call(pair.any(offsets(), allOffsets()).labeled("drained"));
         pair.call(fetch(sessionEpoch++, 10).labeled("drained"));
-        pair.call(offsets().labeled("drained"));
         pair.call(acknowledge(-1, 0, ACCEPT).variant("close", "topics: []"));
         pair.call(fetch(sessionEpoch, 10).labeled("closed"));
     }
@@ -87,7 +98,7 @@ final class ShareSequence {
                 pair.any(fetch(1, 10), acknowledge(1, offset, ACCEPT)).variant("no session", "member_id: %s", STRANGER);
             case 3 -> acknowledge(sessionEpoch++, offset, 9).labeled("unknown type");
             case 4 -> acknowledge(sessionEpoch++, offset + 10, ACCEPT).labeled("undelivered");
-            default -> fetch(sessionEpoch++, 10).labeled("locked");
+            default -> emptyFetch();
         };
     }
 
@@ -115,10 +126,10 @@ final class ShareSequence {
                 .labeled("unknown partition"));
         pair.call(alter(topic, 0, pair.below(RECORDS)));
         pair.call(offsets().labeled("after a reset"));
-        pair.call(alter(topic, 0, 1).variant("new group", "group_id: %s", pair.name("new")));
-        pair.call(allOffsets().variant("after a reset", "group_id: %s", pair.name("new")));
-        pair.changes(pair.any(deleteOffsets(topic), GroupRequests.delete(group)));
-        pair.call(describe().labeled("after a deletion"));
+
+        boolean deletesGroup = pair.oneIn(2);
+        pair.changes(deletesGroup ? GroupRequests.delete(group) : deleteOffsets(topic));
+        pair.call(describe().labeled(deletesGroup ? "deleted" : "without offsets"));
     }
 
     private Request ofStranger() {
@@ -226,6 +237,11 @@ final class ShareSequence {
                 epoch,
                 waitMs,
                 pair.below(2));
+    }
+
+    /** Names no partition, so that a response lists one only if it has records. */
+    private Request emptyFetch() {
+        return fetch(sessionEpoch++, 10).variant("nothing available", "topics: []");
     }
 
     private Request acknowledge(int epoch, int offset, int type) {
