@@ -502,7 +502,8 @@ public final class SimulatedRun {
         }
         if (queues != null) {
             queues.audit();
-            if (retention == null && !hasStore()) {
+            // These have readers that never stop, or observers that keep the metadata log awake.
+            if (retention == null && !hasStore() && membership == null) {
                 queues.awaitQuiescence(machines);
             }
         }

@@ -17,8 +17,7 @@ import java.util.stream.IntStream;
 public record QueueAudit(QueueLoad load, ScriptedClient client) {
     /** Checks the cluster that ran the workload, which must also complete a {@link QueueLifecycle}. */
     public void original(Runnable then) {
-        forEach(
-                0,
+        forEachQueue(
                 (ledger, next) -> drain(ledger, drained -> {
                     load.report(ledger.queue(), drained.violations(ledger.attempts()));
                     QueueCounts counts = drained.counts();
@@ -55,7 +54,7 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                 client,
                 Objects.requireNonNull(load.results).partition(0),
                 Long.MAX_VALUE,
-                results -> forEach(0, (ledger, next) -> restored(ledger, beganMs, results.end(), next), then));
+                results -> forEachQueue((ledger, next) -> restored(ledger, beganMs, results.end(), next), then));
     }
 
     private void restored(QueueLedger original, long beganMs, long resultsEnd, Runnable then) {
@@ -90,6 +89,10 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                 attempts,
                 accepted -> load.report(original.queue(), List.of("the restore accepts the receipt of " + accepted)),
                 then);
+    }
+
+    private void forEachQueue(BiConsumer<QueueLedger, Runnable> check, Runnable then) {
+        load.admitDeadLetters(client, /* admits= */ true, () -> forEach(0, check, then));
     }
 
     private void forEach(int index, BiConsumer<QueueLedger, Runnable> check, Runnable then) {

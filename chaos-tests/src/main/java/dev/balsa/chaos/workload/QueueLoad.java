@@ -2,6 +2,7 @@ package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.common.error.ErrorReason;
+import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.CreateTopicRequest;
 import dev.balsa.proto.v1.QueueServiceGrpc;
@@ -167,6 +168,25 @@ public final class QueueLoad {
                     ledger.queue().hasLibraries() ? 1 : 2, process -> new RawQueueWorker(process, this, ledger)));
         }
         return factories;
+    }
+
+    /** Returns a client that makes the dead-letter topic refuse letters from time to time. */
+    RawClient deadLetterBlocker(ClientProcess process) {
+        ScriptedClient client = new ScriptedClient(process, deadLetters);
+        alternate(client, /* admits= */ true);
+        return client;
+    }
+
+    private void alternate(ScriptedClient client, boolean admits) {
+        long forMs = admits ? client.random.between(2_000, 8_000) : client.random.between(500, 2_000);
+        admitDeadLetters(client, admits, () -> client.pause(forMs, () -> alternate(client, !admits)));
+    }
+
+    void admitDeadLetters(ScriptedClient client, boolean admits, Runnable then) {
+        var request = AlterTopicRequest.newBuilder()
+                .setName(deadLetters.topic())
+                .putSetConfigs("max.message.bytes", admits ? "1000000" : "1");
+        client.ask(TopicServiceGrpc.getAlterTopicMethod(), request.build(), _ -> then.run());
     }
 
     /** Returns a client that keeps waiting for records of a drained queue. */

@@ -167,6 +167,10 @@ public enum RawWorkload {
     QUEUE_LIFECYCLES(
             one((process, topics) -> QueueLifecycle.repeating(process, topics.queues())),
             other(LoadKind.QUEUES, 50),
+            simulated("queues", 1, 10, Feature.QUEUES)),
+    DEAD_LETTER_BLOCKER(
+            one((process, topics) -> topics.queues().deadLetterBlocker(process)),
+            other(LoadKind.QUEUES, 10),
             simulated("queues", 1, 10, Feature.QUEUES));
 
     /** Senders are stopped first, so that their records are read. Senders and members are the clients to crash. */
