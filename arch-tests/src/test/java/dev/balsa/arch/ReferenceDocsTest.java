@@ -15,6 +15,7 @@ import dev.balsa.client.config.OptionTable;
 import dev.balsa.client.config.SecurityOptions;
 import dev.balsa.client.consumer.ConsumerConfig;
 import dev.balsa.client.producer.ProducerConfig;
+import dev.balsa.client.queue.QueueConsumerConfig;
 import dev.balsa.common.config.ConfigKey;
 import dev.balsa.common.error.ErrorReason;
 import java.io.IOException;
@@ -43,6 +44,7 @@ class ReferenceDocsTest {
         check(CONFIGURATION, "producer", options(withoutSecurity(ProducerConfig.TABLE)));
         check(CONFIGURATION, "consumer", options(withoutSecurity(ConsumerConfig.TABLE)));
         check(CONFIGURATION, "client-security", options(SecurityOptions.KEYS));
+        check(CONFIGURATION, "queue-consumer", options(withoutSecurity(QueueConsumerConfig.TABLE)));
         check(CONFIGURATION, "admin", options(withoutSecurity(AdminOptions.TABLE)));
     }
 

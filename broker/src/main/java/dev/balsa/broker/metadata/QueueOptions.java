@@ -8,7 +8,8 @@ import java.util.function.ToIntFunction;
 /**
  * The group options that apply to one queue.
  *
- * @param deliveryLimit the number of deliveries after which a record is dead-lettered; {@link Integer#MAX_VALUE} for none
+ * @param deliveryLimit the number of deliveries after which a record is dead-lettered; {@link Integer#MAX_VALUE} for
+ * none
  * @param maxLocks the most locked records of one partition
  * @param backoffMs the delay after a record's first release, which doubles up to {@code maxBackoffMs}
  * @param deadLetterTopic empty if rejected records are dropped; the topic may have been deleted

@@ -57,7 +57,9 @@ final class SimulatedNetwork {
         return link(from, to).latencyUs(random);
     }
 
-    /** Staggers the steps of a backup's cut. Otherwise brokers capture too close together for a commit to fall between. */
+    /**
+     * Staggers the steps of a backup's cut. Otherwise brokers capture too close together for a commit to fall between.
+     */
     long startDelayUs(String method) {
         return method.endsWith("/AdvanceCut") && random.chance(0.5) ? random.between(0, MAX_CUT_SKEW_US) : 0;
     }

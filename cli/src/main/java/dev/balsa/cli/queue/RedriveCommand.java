@@ -3,7 +3,6 @@ package dev.balsa.cli.queue;
 import dev.balsa.cli.AdminCommand;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
-import dev.balsa.cli.Json;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -33,8 +32,10 @@ final class RedriveCommand extends AdminCommand {
         if (maxRecords < 1) {
             throw new CommandFailure(ExitCode.USAGE, "--max-records must be at least 1", "balsa queue redrive --help");
         }
-        long count = admin().queues().redrive(group, maxRecords, this::report);
-        terminal.result(Json.of("redriven", count), summary(count));
+        var result = admin().queues().redrive(group, maxRecords, this::report);
+        String skipped =
+                result.skipped() == 0 ? "" : "; skipped " + result.skipped() + " that came from no queue of " + group;
+        terminal.result(result, summary(result.redriven()) + skipped);
     }
 
     private void report(long count) {

@@ -28,6 +28,9 @@ public final class QueueAdmin {
         LATEST
     }
 
+    /** @param skipped records of the dead-letter topic whose headers name no queue of the group; they stay there */
+    public record Redrive(long redriven, long skipped) {}
+
     private final BrokerCalls calls;
 
     QueueAdmin(BrokerCalls calls) {
@@ -122,27 +125,29 @@ public final class QueueAdmin {
     }
 
     /**
-     * Appends the group's dead letters to the partitions that they came from, at least once. Omits those that an earlier
-     * call has sent back, and those written during this one. The client's timeouts apply to each step.
+     * Appends the group's dead letters to the partitions that they came from, at least once. Omits those that an
+     * earlier call has sent back, and those written during this one. The client's timeouts apply to each step.
      *
      * @param onProgress receives the number so far, on this thread, after each step
-     * @return the number sent back. Neither it nor {@code maxRecords} counts a step whose response was lost.
+     * @return the totals. Neither they nor {@code maxRecords} counts a step whose response was lost.
      */
-    public long redrive(String group, long maxRecords, LongConsumer onProgress) {
+    public Redrive redrive(String group, long maxRecords, LongConsumer onProgress) {
         calls.discoverBrokers();
         var request = RedriveQueueRequest.newBuilder().setGroup(group);
         long total = 0;
+        long skipped = 0;
         while (total < maxRecords) {
             request.setMaxRecords((int) Math.min(REDRIVE_PAGE_RECORDS, maxRecords - total));
             var page = calls.call(QueueServiceGrpc.getRedriveQueueMethod(), request.build());
             total += page.getRedriven();
+            skipped += page.getSkipped();
             onProgress.accept(total);
             if (page.getNextPageToken().isEmpty()) {
                 break;
             }
             request.setPageToken(page.getNextPageToken());
         }
-        return total;
+        return new Redrive(total, skipped);
     }
 
     private static QueueDescription description(dev.balsa.proto.v1.Queue queue) {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * Admission control for data entries on full or congested disks. Dropping an entry is safe because it is equivalent to
  * message loss. Control entries are always admitted, since elections and log start changes are needed to free disk
  * space. A control entry cannot commit before the data entries that precede it, so a full disk stores those on its
- * reserve. SHARE entries count as data, except on a disk that {@linkplain DiskState#hasShareReserve has space for them}.
+ * reserve. SHARE entries count as data, except on a disk that {@linkplain DiskState#hasShareReserve has space for
+ * them}.
  */
 final class DiskAdmission {
     private DiskAdmission() {}

@@ -22,7 +22,10 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 
-/** Converts between JSON and the schemas of Kafka's protocol. Bytes are in hexadecimal, errors are names, and fetched records are offsets. */
+/**
+ * Converts between JSON and the schemas of Kafka's protocol. Bytes are in hexadecimal, errors are names, and fetched
+ * records are offsets.
+ */
 final class WireCodec {
     static final String ERROR = "error_code";
     private static final String TAGS = "_tagged_fields";

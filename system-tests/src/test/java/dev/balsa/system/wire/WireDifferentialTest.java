@@ -20,7 +20,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Compares the responses of Balsa and of a Kafka broker. System properties: {@code kafka.classpath} names a file with
- * the broker's class path; {@code differential.first} and {@code differential.wire-seeds} select the seeds, and the pattern {@code differential.sequences} the kinds of sequences.
+ * the broker's class path; {@code differential.first} and {@code differential.wire-seeds} select the seeds, and the
+ * pattern {@code differential.sequences} the kinds of sequences.
  */
 @EnabledIfSystemProperty(named = "kafka.classpath", matches = ".+", disabledReason = "run system-tests/differential")
 class WireDifferentialTest {

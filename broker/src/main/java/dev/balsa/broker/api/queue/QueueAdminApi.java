@@ -214,7 +214,9 @@ public final class QueueAdminApi {
         });
     }
 
-    /** Runs the action with at least one queue, or fails with {@code UNKNOWN_GROUP}. Known queues need no controller. */
+    /**
+     * Runs the action with at least one queue, or fails with {@code UNKNOWN_GROUP}. Known queues need no controller.
+     */
     private <T> CompletableFuture<T> withQueues(
             String group, String topic, BiFunction<MetadataImage, List<QueueImage>, CompletableFuture<T>> action) {
         return Futures.attempt(() -> {

@@ -28,7 +28,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Finds, creates and deletes queues from any broker. The caller authorizes the request. Thread-safe and non-blocking. */
+/**
+ * Finds, creates and deletes queues from any broker. The caller authorizes the request. Thread-safe and non-blocking.
+ */
 public final class QueueResolver {
     private static final int MAX_IN_FLIGHT = 1_000;
     private static final long STEP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
