@@ -9,9 +9,6 @@ import java.nio.ByteBuffer;
  * committed, so every replica ignores it alike.
  */
 public final class ControlPayload {
-    /** The limit for the payload of a SHARE entry, which the journal's space for control entries must hold. */
-    public static final int MAX_SHARE_BYTES = 32 << 10;
-
     private ControlPayload() {}
 
     /**

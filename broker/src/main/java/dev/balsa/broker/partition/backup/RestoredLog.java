@@ -53,10 +53,12 @@ record RestoredLog(PartitionBackup backup, Configuration voters) {
             boolean namesOriginal = entry.kind() == EntryKind.CONFIGURATION
                     || entry.kind() == EntryKind.TIERED
                     || entry.kind() == EntryKind.SHARE;
+            // As NOOP entries, those of queues would count toward retention.bytes and push out their backlog.
+            EntryKind emptied = entry.kind() == EntryKind.SHARE ? EntryKind.SHARE : EntryKind.NOOP;
             entries.add(
                     namesOriginal
                             ? EntryFrame.control(
-                                    EntryKind.NOOP,
+                                    emptied,
                                     index,
                                     header.term(),
                                     header.baseOffset(),

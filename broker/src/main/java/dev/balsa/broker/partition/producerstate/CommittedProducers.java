@@ -183,7 +183,13 @@ public final class CommittedProducers {
     public void applyShare(Entry entry) {
         if (isNew(entry.index())) {
             advance(entry.index(), EntryFrame.appendTimeMs(entry));
-            queues().apply(EntryFrame.payload(entry));
+            var changes = EntryFrame.payload(entry);
+            if (changes.hasRemaining()) {
+                queues().apply(changes);
+            } else {
+                // A restore has emptied the entry, and the state that covered it is gone.
+                queuesLostOffset = Math.max(queuesLostOffset, EntryFrame.baseOffset(entry));
+            }
         }
     }
 

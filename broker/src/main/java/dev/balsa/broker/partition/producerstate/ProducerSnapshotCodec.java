@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * written only if they have elements. Version 3 adds a list of one {@link CompactionState}; it is written only for a
  * compacted partition. Version 4 adds lists of {@link RemoteSegment} and of the offsets of one {@link RemoteSegments};
  * it is written only for a tiered partition. Version 5 adds lists of {@link SavedQueues.Row} and of one {@link
- * SavedQueues#lostOffset}; it is written only for a partition with queues.
+ * SavedQueues#lostOffset}; it is written only for a partition with queues, or with a loss of their state that
+ * {@link RemoteSegments#lostOffset} does not imply.
  */
 final class ProducerSnapshotCodec {
     private static final int WITHOUT_TRANSACTIONS = 1;
@@ -78,7 +79,8 @@ final class ProducerSnapshotCodec {
         int version = state.compaction().isCompacted()
                 ? WITHOUT_TIERING
                 : hasTransactions ? WITHOUT_COMPACTION : WITHOUT_TRANSACTIONS;
-        if (!state.queues().equals(SavedQueues.NONE)) {
+        if (!state.queues().rows().isEmpty()
+                || state.queues().lostOffset() > state.remote().lostOffset()) {
             version = VERSION;
         } else if (!state.remote().isEmpty()) {
             version = WITHOUT_QUEUES;
@@ -182,7 +184,7 @@ final class ProducerSnapshotCodec {
                 compaction.add(CompactionState.NONE);
             }
             RemoteSegments remote = version >= WITHOUT_QUEUES ? remote(in) : RemoteSegments.NONE;
-            SavedQueues queues = version == VERSION ? queues(in) : SavedQueues.NONE;
+            SavedQueues queues = version == VERSION ? queues(in) : new SavedQueues(List.of(), remote.lostOffset());
             int checksum = (int) crc.getValue();
             if (in.readInt() != checksum || in.read() >= 0 || appliedIndex < 0 || compaction.size() != 1) {
                 throw new IOException("the producer snapshot is corrupt");

@@ -3,6 +3,8 @@ package dev.balsa.broker.partition.queue;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.queuestate.QueueChange;
+import dev.balsa.broker.partition.queuestate.QueueState;
+import dev.balsa.broker.partition.queuestate.RecordStatus;
 import dev.balsa.broker.replication.retention.ControlProposal;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.raft.core.RejectReason;
@@ -16,12 +18,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs the rounds of a partition's queues for one term. A round begins when the previous one is committed, and has one
  * entry in flight. A rejected entry is proposed again, since the working states already include it. Event loop only.
  */
 final class QueueLeader {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueLeader.class);
     private static final long RETRY_MS = 50;
     private static final long SLOW_RETRY_MS = 1_000;
 
@@ -163,7 +168,24 @@ final class QueueLeader {
             confirmNanos = 0;
         }
         if (isConfirmed) {
+            logUnwrittenLetters(queueId);
             next.payload().add(queueId, new QueueChange.Drop());
+        }
+    }
+
+    /** The topic still has the records, but nothing else tells which of them had failed. */
+    private void logUnwrittenLetters(long queueId) {
+        QueueState state = host.committed().get().find(queueId);
+        if (state != null && state.count(RecordStatus.DEAD_LETTERING) > 0) {
+            LOG.warn(
+                    "The deleted queue {} leaves {} records of {} without a confirmed dead letter, at offsets {}",
+                    queueId,
+                    state.count(RecordStatus.DEAD_LETTERING),
+                    host.partition(),
+                    state.ranges().stream()
+                            .filter(range -> range.status() == RecordStatus.DEAD_LETTERING)
+                            .map(range -> range.firstOffset() + "-" + (range.endOffset() - 1))
+                            .toList());
         }
     }
 

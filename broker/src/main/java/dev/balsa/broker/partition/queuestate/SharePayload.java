@@ -5,7 +5,7 @@ import java.util.List;
 
 /** Encodes changes as the payloads of SHARE entries. Not thread-safe. */
 public final class SharePayload {
-    /** With one more change, an entry still fits what Raft admits beyond its limit of uncommitted bytes. */
+    /** An entry exceeds this by at most one change, of which the longest has a cause of 1 KiB. */
     private static final int FULL_BYTES = 12 << 10;
 
     private final List<ChangeWriter> entries = new ArrayList<>();

@@ -16,6 +16,7 @@ import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.EntryKind;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -74,6 +75,26 @@ class SavedQueuesTest {
         producers.applyLogStart(11, 0, 5);
         saver.save();
         assertEquals(SavedQueues.NONE, store.load(GROUP).queues());
+    }
+
+    @Test
+    void aLossWithoutQueuesKeepsTheSnapshotReadableByOlderBrokers() throws IOException {
+        Saved lost =
+                new Saved(9, List.of()).withRemote(RemoteSegments.lost(0, 5)).withQueues(new SavedQueues(List.of(), 5));
+        byte[] bytes = ProducerSnapshotCodec.encode(lost).readAllBytes();
+        assertEquals(4, ByteBuffer.wrap(bytes).getInt());
+        assertEquals(lost, ProducerSnapshotCodec.decode(() -> new ByteArrayInputStream(bytes), _ -> {}));
+    }
+
+    @Test
+    void aRestoredLogCannotReplaceALostState() {
+        var restored = EntryFrame.control(EntryKind.SHARE, 2, 1, 10, 0, new byte[0]);
+        producers.applyShare(restored);
+        assertEquals(0, producers.queuesLostOffset());
+
+        producers.restore(new Saved(1, List.of()));
+        producers.applyShare(restored);
+        assertEquals(10, producers.queuesLostOffset());
     }
 
     @Test

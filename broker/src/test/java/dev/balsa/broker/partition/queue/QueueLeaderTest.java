@@ -15,6 +15,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.balsa.broker.partition.produce.Acks;
 import dev.balsa.broker.partition.queue.QueueFixture.Receipt;
 import dev.balsa.broker.testing.Batches;
@@ -38,6 +41,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** How a partition's leader runs a queue through failures, limits and option changes. */
 class QueueLeaderTest {
@@ -374,6 +378,23 @@ class QueueLeaderTest {
         replica.retention.delayConfirmation().complete(true);
         queue.configure();
         assertEquals(0, replica.queueMemory.stateBytes());
+    }
+
+    @Test
+    void deletionLogsTheOffsetsOfUnwrittenDeadLetters() {
+        queue.produce("abc");
+        queue.ack(queue.receive(3).get(1), REJECT);
+        Logger logger = (Logger) LoggerFactory.getLogger(QueueLeader.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            queue.configure();
+        } finally {
+            logger.detachAppender(log);
+        }
+        assertTrue(
+                log.list.stream().anyMatch(event -> event.getFormattedMessage().endsWith("at offsets [1-1]")));
     }
 
     @Test
