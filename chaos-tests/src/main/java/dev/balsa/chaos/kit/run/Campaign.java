@@ -197,13 +197,22 @@ public final class Campaign {
             claims.add("sent", new JsonArray());
         }
         if (claims.has("processed") && kit.groups().names().isEmpty()) {
-            claims.remove("processed");
+            dropProcessed(claims, isBaseline && kit.rules().successes(Operation.RECEIVE) > 0);
         } else if (claims.has("processed") && !settings.group().isEmpty()) {
             claims.addProperty("group", settings.group());
         }
         Checkers.Result result = kit.checkWithoutRules(Claims.of(new Arguments(claims)));
         Files.writeString(settings.report().resolve(label + ".html"), TimelinePage.render(result));
         return result.verdict().findings();
+    }
+
+    /** Without a consumer group, no offset is committed. A queue finishes records nevertheless, and could lose them. */
+    static void dropProcessed(JsonObject claims, boolean usesQueues) {
+        if (usesQueues) {
+            throw ControlException.invalid("BALSA_PROCESSED cannot be checked for a queue; do not write that file,"
+                    + " and make the program exit with an error if a result is missing");
+        }
+        claims.remove("processed");
     }
 
     /** Injects a fault while the rule holds a request. Returns false if its target has gone. */
