@@ -34,6 +34,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,8 +107,17 @@ public final class ShareGroupApi {
                     context.clientHost());
             return groups.heartbeat(context, heartbeat, 0, sizeBytes)
                     .thenCompose(
-                            member -> createQueues(context, group, member).thenApply(_ -> assignment(group, member)));
+                            member -> afterCreation(createQueues(context, group, member), memberEpoch, () -> assignment(group, member)));
         });
+    }
+
+    /** An error, such as the queue limit, is fatal for Kafka's consumer. It must not stop one that has other work. */
+    static CompletableFuture<Assignment> afterCreation(
+            CompletableFuture<?> creation, long requestEpoch, Supplier<Assignment> assignment) {
+        return creation.handle((_, _) -> assignment.get())
+                .thenCompose(assigned -> requestEpoch > 0 && !assigned.partitions().isEmpty()
+                        ? CompletableFuture.completedFuture(assigned)
+                        : creation.thenApply(_ -> assigned));
     }
 
     private static void checkFeatureLevel(MetadataImage image) throws FailureException {
