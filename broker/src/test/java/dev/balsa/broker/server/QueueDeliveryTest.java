@@ -257,14 +257,20 @@ class QueueDeliveryTest {
                 "forged-dead",
                 0,
                 RECORD
-                        + letter("forged", "victim", "0")
+                        + letter("forged", "no name", "0")
                         + letter("victim", "forged", "0")
                         + letter("forged", "forged-dead", "0")
                         + letter("forged", "__groups", "0")
                         + letter("forged", "forged", "-1"));
         RedriveQueueResponse total = redriveAll(1, "forged", "");
         assertEquals(List.of(1, 6), List.of(total.getRedriven(), total.getSkipped()));
+
+        produce("forged-dead", 0, letter("forged", "forged", "0") + letter("forged", "victim", "0"));
+        assertEquals(1, redrive(1, ADMIN, "forged", "").response().getRedriven());
+        assertEquals(Set.of("INVALID_REQUEST"), redrive(1, ADMIN, "forged", "").errors());
         assertEquals(List.of(), read("victim"));
+        call(QueueServiceGrpc.getCreateQueueMethod(), "group: 'forged' topic: 'victim'");
+        assertEquals(1, redriveAll(1, "forged", "").getRedriven());
     }
 
     @Test

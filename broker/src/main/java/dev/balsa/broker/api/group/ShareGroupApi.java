@@ -106,8 +106,8 @@ public final class ShareGroupApi {
                     context.clientId(),
                     context.clientHost());
             return groups.heartbeat(context, heartbeat, 0, sizeBytes)
-                    .thenCompose(
-                            member -> afterCreation(createQueues(context, group, member), memberEpoch, () -> assignment(group, member)));
+                    .thenCompose(member -> afterCreation(
+                            createQueues(context, group, member), memberEpoch, () -> assignment(group, member)));
         });
     }
 
@@ -115,9 +115,10 @@ public final class ShareGroupApi {
     static CompletableFuture<Assignment> afterCreation(
             CompletableFuture<?> creation, long requestEpoch, Supplier<Assignment> assignment) {
         return creation.handle((_, _) -> assignment.get())
-                .thenCompose(assigned -> requestEpoch > 0 && !assigned.partitions().isEmpty()
-                        ? CompletableFuture.completedFuture(assigned)
-                        : creation.thenApply(_ -> assigned));
+                .thenCompose(
+                        assigned -> requestEpoch > 0 && !assigned.partitions().isEmpty()
+                                ? CompletableFuture.completedFuture(assigned)
+                                : creation.thenApply(_ -> assigned));
     }
 
     private static void checkFeatureLevel(MetadataImage image) throws FailureException {

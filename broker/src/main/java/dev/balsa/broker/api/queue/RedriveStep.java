@@ -2,6 +2,7 @@ package dev.balsa.broker.api.queue;
 
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.broker.api.CommonMessages;
+import dev.balsa.broker.api.Failures;
 import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.error.Failure;
@@ -9,6 +10,7 @@ import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.broker.metadata.TopicName;
 import dev.balsa.common.record.BatchRecord;
 import dev.balsa.proto.v1.AckLevel;
 import dev.balsa.proto.v1.AcknowledgeRequest;
@@ -73,31 +75,43 @@ final class RedriveStep {
             if (letter.getRecord().getOffset() >= endOffset) {
                 break;
             }
-            PartitionId origin = origin(image, letter.getRecord());
-            if (origin == null) {
+            String name = DeadLetterHeaders.value(letter.getRecord(), DeadLetterHeaders.TOPIC);
+            String partition = DeadLetterHeaders.value(letter.getRecord(), DeadLetterHeaders.PARTITION);
+            if (!DeadLetterHeaders.value(letter.getRecord(), DeadLetterHeaders.GROUP)
+                            .equals(route.group())
+                    || !mayBeSource(name)
+                    || !partition.matches("[0-9]{1,9}")) {
                 finishedReceipts.add(letter.getReceipt());
                 counts.setSkipped(counts.getSkipped() + 1);
-            } else {
-                origins.computeIfAbsent(origin, _ -> new ArrayList<>()).add(letter);
+                continue;
             }
+            // Whoever may write to the dead-letter topic can forge headers, so they may name only the group's queues.
+            TopicImage topic = image.topic(name);
+            if (topic == null || image.queues().get(route.group(), topic.id()) == null) {
+                // The error suggests a reset, so the earlier letters must be sent first.
+                if (origins.isEmpty()) {
+                    onRefused(
+                            letter,
+                            Failures.invalid("the group has no queue on topic " + name
+                                    + "; if they belong there, run `balsa queue create`"));
+                }
+                break;
+            }
+            // The topic may have been created again with fewer partitions.
+            var origin = new PartitionId(
+                    name, Integer.parseInt(partition) % topic.partitions().size());
+            origins.computeIfAbsent(origin, _ -> new ArrayList<>()).add(letter);
         }
         return origins;
     }
 
-    /** Whoever may write to the dead-letter topic can forge headers, so they may name only the group's own queues. */
-    private @Nullable PartitionId origin(MetadataImage image, Record letter) {
-        TopicImage topic = image.topic(DeadLetterHeaders.value(letter, DeadLetterHeaders.TOPIC));
-        String partition = DeadLetterHeaders.value(letter, DeadLetterHeaders.PARTITION);
-        if (topic == null
-                || topic.name().equals(route.topic())
-                || !DeadLetterHeaders.value(letter, DeadLetterHeaders.GROUP).equals(route.group())
-                || image.queues().get(route.group(), topic.id()) == null
-                || !partition.matches("[0-9]{1,9}")) {
-            return null;
+    private boolean mayBeSource(String topic) {
+        try {
+            TopicName.checkForUsers(topic);
+            return !topic.equals(route.topic());
+        } catch (FailureException e) {
+            return false;
         }
-        // The topic may have been created again with fewer partitions.
-        return new PartitionId(
-                topic.name(), Integer.parseInt(partition) % topic.partitions().size());
     }
 
     private CompletableFuture<Void> produce(Map<PartitionId, List<Delivery>> origins, RedriveApi.Producer producer)
