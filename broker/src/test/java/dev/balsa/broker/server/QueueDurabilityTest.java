@@ -113,10 +113,16 @@ class QueueDurabilityTest extends RecoveryFixture {
                 call(QueueServiceGrpc.getDescribeQueueMethod(), QUEUE)
                         .getQueues(0)
                         .getUnavailablePartitions());
+        call(BackupServiceGrpc.getCreateBackupMethod(), "");
+        eventually(() -> {
+            var job = call(BackupServiceGrpc.getGetBackupStatusMethod(), "").getJobs(0);
+            assertTrue(job.getError().contains("has lost the state of its queues"), job::toString);
+        });
         call(QueueServiceGrpc.getDeleteQueueMethod(), QUEUE);
         eventually(() -> assertFalse(hasQueueState(topic)));
         assertEquals(List.of("0#1"), names(receive(1)));
         eventually(() -> assertFalse(reportsLoss()));
+        awaitJob();
     }
 
     @Test

@@ -335,7 +335,7 @@ final class BatchCache {
         return Failure.of(
                 ErrorReason.INTERNAL,
                 "a batch of " + host.partition() + " cannot be decoded (" + cause.getMessage()
-                        + "); skip it with `balsa queue reset`");
+                        + "); skip it with `balsa queue reset`; if it awaits a dead letter, unset the dead-letter topic first");
     }
 
     private void succeed() {
