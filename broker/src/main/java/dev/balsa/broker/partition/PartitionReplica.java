@@ -350,9 +350,12 @@ public final class PartitionReplica implements TransactionParticipant {
     /** Captures the queues after a {@linkplain #awaitBarrier barrier}. Fails if this replica has lost them. */
     public CompletableFuture<SavedQueues> captureQueues(long deadlineNanos) {
         return afterBarrier(deadlineNanos, producers::captureQueues).thenCompose(saved -> {
-String problem = lostQueues.problem();
-return problem.isEmpty() ? CompletableFuture.completedFuture(saved) : CompletableFuture.failedFuture(Failure.of(ErrorReason.NO_LEADER, problem).toException());
-});
+            String problem = lostQueues.problem();
+            return problem.isEmpty()
+                    ? CompletableFuture.completedFuture(saved)
+                    : CompletableFuture.failedFuture(
+                            Failure.of(ErrorReason.NO_LEADER, problem).toException());
+        });
     }
 
     private <T> CompletableFuture<T> afterBarrier(long deadlineNanos, Supplier<T> read) {
