@@ -502,8 +502,8 @@ def examples():
     """The programs of examples/java, with kafka-clients in place of Balsa's client."""
     sources = []
     for example in (ROOT / "examples" / "java").glob("*.java"):
-        if example.stem == "EventSourcedAccount":
-            continue  # Kafka has no conditional append.
+        if example.stem in ("EventSourcedAccount", "WorkQueue"):
+            continue  # Kafka has neither conditional appends nor queue workers.
         text = example.read_text()
         for pattern, replacement in RENAMES:
             text = re.sub(pattern, replacement, text)
