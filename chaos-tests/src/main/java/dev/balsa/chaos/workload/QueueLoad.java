@@ -25,7 +25,7 @@ public final class QueueLoad {
     static final int BACKOFF_MS = 200;
     static final int DELIVERY_LIMIT = 4;
 
-    /** What removes records from the topic of jobs. */
+    /** The cleanup policy of the job topic. */
     public enum Cleanup {
         NONE,
         DELETE_RECORDS,

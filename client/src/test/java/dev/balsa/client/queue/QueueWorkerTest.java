@@ -28,7 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What the conformance suite does not reach. The broker "frozen" delivers records, but answers no acknowledgement. */
+/** Cases beyond the conformance suite. The broker "frozen" responds to Receive, but never to Acknowledge. */
 @Timeout(60)
 class QueueWorkerTest {
     private final String prefix = InProcessServerBuilder.generateName();

@@ -85,7 +85,7 @@ final class RedriveStep {
                 counts.setSkipped(counts.getSkipped() + 1);
                 continue;
             }
-            // Whoever may write to the dead-letter topic can forge headers, so they may name only the group's queues.
+            // Producers can forge these headers, so the target must be one of the group's queues.
             TopicImage topic = image.topic(name);
             if (topic == null || image.queues().get(route.group(), topic.id()) == null) {
                 // The error suggests a reset, so the earlier letters must be sent first.

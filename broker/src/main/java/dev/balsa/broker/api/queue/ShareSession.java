@@ -11,7 +11,7 @@ import java.util.SequencedMap;
 
 /** The partitions from which one member fetches at this broker, and what its earlier requests found. Thread-safe. */
 final class ShareSession {
-    /** What to expect of a partition. */
+    /** The expected availability of a partition's records. */
     enum Supply {
         NONE,
         SOME,
@@ -25,7 +25,7 @@ final class ShareSession {
      * @param partitions least recently served first
      */
     record Turn(ShareSession session, long number, Map<Partition, Supply> partitions) {
-        /** False once the session is closed or has a later request, so that nobody awaits this one's records. */
+        /** False once the session is closed or a later request has superseded this one. */
         boolean isCurrent() {
             return session.isCurrent(number);
         }

@@ -59,7 +59,7 @@ public record SavedQueues(List<Row> rows, long lostOffset) {
         return QueueStates.of(map(UnaryOperator.identity()));
     }
 
-    /** Forgets the records from this offset on, which a forced recovery assigns anew. */
+    /** Truncates the state at this offset, because a forced recovery reuses the offsets from there. */
     SavedQueues truncatedTo(long endOffset) {
         return of(map(row -> QueueStates.truncated(row, endOffset)), Math.min(lostOffset, endOffset));
     }

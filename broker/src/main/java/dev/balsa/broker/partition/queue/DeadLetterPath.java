@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finishes a queue's dead-lettering records: it writes their copies, or drops them once the controller has confirmed
- * that the group has no dead-letter topic. Records have no deadline while an attempt is under way. Event loop only.
+ * that the group has no dead-letter topic. Records have no deadline while a write is in flight. Event loop only.
  */
 final class DeadLetterPath {
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetterPath.class);

@@ -2,7 +2,7 @@ package dev.balsa.broker.partition.queue;
 
 import java.util.concurrent.CompletableFuture;
 
-/** What the queues of all partitions share. */
+/** The broker-wide dependencies of queues. */
 public record QueueDependencies(QueuePolicies policies, DeadLetterSink deadLetters, QueueMemory memory) {
     /** For a broker without queues. */
     public static QueueDependencies none() {

@@ -5,7 +5,7 @@ import dev.balsa.broker.coordinator.group.state.GroupsState;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
 
-/** What a coordinator stores under a group name. One name is either a consumer group or a share group. */
+/** The type of a group at its coordinator. One name is either a consumer group or a share group. */
 public enum GroupType {
     /** Nothing; a share group without members exists only in the cluster metadata. */
     NONE,
