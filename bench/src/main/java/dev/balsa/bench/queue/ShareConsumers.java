@@ -12,6 +12,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -153,6 +156,17 @@ public final class ShareConsumers extends ClusterScenario {
                     () -> System.nanoTime() - endNanos >= 0 || records.sum() >= count);
         }
 
+        /** Returns false if a leader has changed, which the consumer reports instead of retrying. */
+        private static boolean commit(KafkaShareConsumer<?, ?> consumer) {
+            List<KafkaException> errors = consumer.commitSync().values().stream().flatMap(Optional::stream).toList();
+            for (KafkaException error : errors) {
+                if (!(error instanceof NotLeaderOrFollowerException)) {
+                    throw error;
+                }
+            }
+            return errors.isEmpty();
+        }
+
         private void consume() throws InterruptedException {
             try (var consumer =
                     new KafkaShareConsumer<>(options, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
@@ -166,14 +180,9 @@ public final class ShareConsumers extends ClusterScenario {
                         }
                     }
                     boolean isFirst = count > 0 && started.getCount() > 0;
-                    if (mode != Mode.IMPLICIT || isFirst) {
-                        consumer.commitSync()
-                                .values()
-                                .forEach(error -> error.ifPresent(cause -> {
-                                    throw cause;
-                                }));
+                    if ((mode == Mode.IMPLICIT && !isFirst) || commit(consumer)) {
+                        records.add(count);
                     }
-                    records.add(count);
                     if (isFirst) {
                         joined.countDown();
                         started.await();
