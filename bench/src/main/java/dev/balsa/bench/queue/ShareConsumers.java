@@ -13,8 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -24,7 +22,9 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import picocli.CommandLine.Command;
 
@@ -158,7 +158,9 @@ public final class ShareConsumers extends ClusterScenario {
 
         /** Returns false if a leader has changed, which the consumer reports instead of retrying. */
         private static boolean commit(KafkaShareConsumer<?, ?> consumer) {
-            List<KafkaException> errors = consumer.commitSync().values().stream().flatMap(Optional::stream).toList();
+            List<KafkaException> errors = consumer.commitSync().values().stream()
+                    .flatMap(Optional::stream)
+                    .toList();
             for (KafkaException error : errors) {
                 if (!(error instanceof NotLeaderOrFollowerException)) {
                     throw error;

@@ -122,7 +122,7 @@ class QueueAdminTest {
     }
 
     @Test
-    void aMissingDeadLetterTopicIsAWarningUntilTheOptionIsReset() {
+    void aMissingDeadLetterTopicWarnsAndBlocksDeletionUntilTheOptionIsReset() {
         String option = "errors.deadletterqueue.topic.name";
         createTopic("stall");
         createTopic("failed");
@@ -136,9 +136,13 @@ class QueueAdminTest {
                         .setType(AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT))
                 .build());
         eventually(() -> assertTrue(isStalled(1) && isStalled(2)));
+        var deletion = DeleteQueueRequest.newBuilder().setGroup("stall").build();
+        var refusal = assertThrows(StatusRuntimeException.class, () -> via(1).deleteQueue(deletion));
+        assertTrue(refusal.toString().contains("1 unwritten dead letters"), refusal::toString);
         admin.configs().alter(ConfigAdmin.Scope.GROUP, "stall", Map.of(), List.of(option));
         eventually(() -> assertEquals(1, describe("stall").getCounts().getDropped()));
         assertFalse(isStalled(1));
+        via(1).deleteQueue(deletion);
     }
 
     @Test

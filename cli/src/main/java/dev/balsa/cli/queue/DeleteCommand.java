@@ -25,9 +25,7 @@ final class DeleteCommand extends AdminCommand {
     protected void run() throws IOException {
         String subject = topic.isEmpty() ? "share group " + group : "queue " + group + " on " + topic;
         if (!yes) {
-            terminal.confirm(
-                    "Delete " + subject + " and forget which records are finished or await their dead letter?",
-                    "--yes");
+            terminal.confirm("Delete " + subject + " and forget which records are finished?", "--yes");
         }
         admin().queues().delete(group, topic);
         terminal.result(Json.of("deleted", group, "topic", topic.isEmpty() ? null : topic), "deleted " + subject);

@@ -34,7 +34,7 @@ final class RedriveCommand extends AdminCommand {
         }
         var result = admin().queues().redrive(group, maxRecords, this::report);
         String skipped =
-                result.skipped() == 0 ? "" : "; skipped " + result.skipped() + " that came from no queue of " + group;
+                result.skipped() == 0 ? "" : "; skipped " + result.skipped() + " that are not dead letters of " + group;
         terminal.result(result, summary(result.redriven()) + skipped);
     }
 

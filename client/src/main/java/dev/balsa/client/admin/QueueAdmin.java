@@ -28,7 +28,7 @@ public final class QueueAdmin {
         LATEST
     }
 
-    /** @param skipped records of the dead-letter topic whose headers name no queue of the group; they stay there */
+    /** @param skipped records of the dead-letter topic that are not dead letters of the group; they stay there */
     public record Redrive(long redriven, long skipped) {}
 
     private final BrokerCalls calls;

@@ -209,8 +209,29 @@ public final class QueueAdminApi {
                     .thenCompose(_ -> withQueues(
                             request.getGroup(),
                             request.getTopic(),
-                            (_, queues) ->
-                                    resolver.delete(queues).thenApply(_ -> DeleteQueueResponse.getDefaultInstance())));
+                            (image, queues) -> requireNoUnwrittenLetters(context, image, queues)
+                                    .thenCompose(_ -> resolver.delete(queues))))
+                    .thenApply(_ -> DeleteQueueResponse.getDefaultInstance());
+        });
+    }
+
+    /** An unavailable partition does not block the deletion. Its next leader logs the offsets of such records. */
+    private CompletableFuture<Void> requireNoUnwrittenLetters(
+            RequestContext context, MetadataImage image, List<QueueImage> queues) {
+        List<QueueImage> withTopic = queues.stream()
+                .filter(queue ->
+                        !QueueOptions.of(image, queue).deadLetterTopic().isEmpty())
+                .toList();
+        return withCounts(context, image, withTopic, /* isDetailed= */ false).thenCompose(described -> {
+            long letters = described.stream()
+                    .mapToLong(queue -> queue.getCounts().getDeadLettering())
+                    .sum();
+            return letters == 0
+                    ? CompletableFuture.completedFuture(null)
+                    : Futures.failed(Failure.of(
+                            ErrorReason.GROUP_NOT_EMPTY,
+                            "the group has " + letters + " unwritten dead letters; `balsa queue describe` shows why."
+                                    + " To drop them, unset the group option errors.deadletterqueue.topic.name"));
         });
     }
 

@@ -17,8 +17,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import dev.balsa.broker.error.Failure;
-import dev.balsa.common.error.ErrorReason;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -137,14 +135,15 @@ public final class HealthChecker {
     private CompletableFuture<Void> delay(long delayMs) {
         CompletableFuture<Void> due = new CompletableFuture<>();
         try {
-        var _ = scheduler.schedule(
-                () -> {
-                    due.complete(null);
-                },
-                delayMs,
-                TimeUnit.MILLISECONDS);
+            var _ = scheduler.schedule(
+                    () -> {
+                        due.complete(null);
+                    },
+                    delayMs,
+                    TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException _) {
-            due.completeExceptionally(Failure.of(ErrorReason.NO_LEADER, "this broker is stopping").toException());
+            due.completeExceptionally(
+                    Failure.of(ErrorReason.NO_LEADER, "this broker is stopping").toException());
         }
         return due;
     }
