@@ -14,7 +14,7 @@ import java.util.SortedMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The options of a group (KIP-848, KIP-932), with the names and types of Kafka 4.4. */
+/** The options of a group (KIP-848, KIP-932), with the names and types of Kafka 4.4 where it has them. */
 public final class GroupOptions {
     /** Turns the name of a group option into that of the broker option that sets its default. */
     public static final String BROKER_PREFIX = "group.";
@@ -77,7 +77,7 @@ public final class GroupOptions {
             "With key, a queue delivers a record only once all earlier records of its key are finished. Records without a key are unordered.");
     public static final OptionDefinition SHARE_BACKOFF_MODE = new OptionDefinition(
             "share.release.backoff.mode",
-            choice("none", "fixed", "exponential"),
+            choice("off", "fixed", "exponential"),
             "exponential",
             "Whether a released record waits for its next delivery, and whether that delay doubles with each one.");
     public static final OptionDefinition SHARE_BACKOFF_MS = new OptionDefinition(

@@ -32,7 +32,7 @@ public record QueueOptions(
         String deadLetterTopic = text.apply(GroupOptions.DEAD_LETTER_TOPIC);
         boolean readsDeadLetters = deadLetterTopic.equals(image.topicNames().get(queue.topicId()));
         String mode = text.apply(GroupOptions.SHARE_BACKOFF_MODE);
-        int backoffMs = mode.equals("none") ? 0 : number.applyAsInt(GroupOptions.SHARE_BACKOFF_MS);
+        int backoffMs = mode.equals("off") ? 0 : number.applyAsInt(GroupOptions.SHARE_BACKOFF_MS);
         return new QueueOptions(
                 number.applyAsInt(GroupOptions.SHARE_LOCK_MS),
                 readsDeadLetters ? Integer.MAX_VALUE : number.applyAsInt(GroupOptions.SHARE_DELIVERY_LIMIT),

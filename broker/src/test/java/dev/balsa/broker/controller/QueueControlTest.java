@@ -101,7 +101,7 @@ class QueueControlTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"none,0,0", "fixed,100,100", "exponential,100,30000"})
+    @CsvSource({"off,0,0", "fixed,100,100", "exponential,100,30000"})
     void backoffModes(String mode, int firstMs, int maxMs) throws FailureException {
         set(GROUP, "share.release.backoff.mode", mode);
         assertEquals(firstMs, options("work").backoffMs());
