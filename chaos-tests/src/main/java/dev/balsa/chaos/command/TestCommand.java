@@ -61,7 +61,7 @@ final class TestCommand implements Callable<Integer> {
     @Option(
             names = "--crash",
             description =
-                    "Also kills the program at an offset commit and runs it again, which it must be able to bear.")
+                    "Also kills the program at an offset commit or acknowledgement and runs it again, which it must be able to bear.")
     private boolean mayCrash;
 
     @Option(

@@ -8,23 +8,29 @@ import com.google.gson.JsonParser;
 import dev.balsa.chaos.command.TestKitMain;
 import dev.balsa.chaos.kit.control.TestKit;
 import dev.balsa.cli.local.JvmCommandLine;
+import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.QueueAdmin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.KafkaException;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code balsa test-cluster} and {@code balsa test} as processes. */
@@ -61,6 +67,48 @@ class CommandsTest {
                 Files.writeString(Path.of(System.getenv("BALSA_SENT")), "o-1\n");
             } catch (ExecutionException reported) {
                 System.out.println("the send has failed");
+            }
+        }
+    }
+
+    /** Writes an order, and works on its queue until that is empty. Arguments: the listener, and whether it accepts early. */
+    static final class Billing {
+        public static void main(String[] arguments) throws Exception {
+            var addresses = new TestKit.Addresses(
+                    System.getenv("KAFKA_BOOTSTRAP_SERVERS"), System.getenv("BALSA_BOOTSTRAP"), "");
+            Listener listener = Listener.valueOf(arguments[0]);
+            boolean acceptsEarly = Boolean.parseBoolean(arguments[1]);
+            Path processed = Path.of(System.getenv("BALSA_PROCESSED"));
+            try (Control control = new Control(addresses);
+                    var admin = new BalsaAdmin(Map.of("bootstrap.servers", addresses.grpc()));
+                    var writer = listener.writer(control)) {
+                if (admin.queues().create("billing", "orders", QueueAdmin.Start.EARLIEST)) {
+                    writer.send("orders", "o-1");
+                }
+                try (var reader = listener.queueReader(control)) {
+                    while (admin.queues().describe("billing", "orders").stream()
+                            .anyMatch(queue -> queue.counts().backlog() > 0 || queue.unavailablePartitions() > 0)) {
+                        List<String> orders = reader.poller().get();
+                        if (acceptsEarly) {
+                            accept(reader);
+                        }
+                        for (String order : orders) {
+                            writer.send("invoices", "invoice for " + order);
+                        }
+                        Files.write(processed, orders, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+                        if (!acceptsEarly) {
+                            accept(reader);
+                        }
+                    }
+                }
+            }
+        }
+
+        private static void accept(Listener.Reader reader) {
+            try {
+                reader.commit().run();
+            } catch (KafkaException e) {
+                System.out.println("the order may be delivered again: " + e);
             }
         }
     }
@@ -148,6 +196,53 @@ class CommandsTest {
                     List.of("survived", "skipped", "skipped", "skipped", "survived"),
                     Control.fieldOfEach(report, "runs", "result"),
                     report::toString);
+        } finally {
+            test.destroyForcibly();
+        }
+    }
+
+    @Tag("full")
+    @ParameterizedTest
+    @EnumSource
+    void workerThatAcceptsBeforeItProducesIsCaught(Listener listener) throws Exception {
+        JsonObject report = testWorker(listener, true, "crash-before-acknowledge,crash-after-acknowledge");
+        assertEquals(
+                List.of("", "", "finished_unprocessed"),
+                Control.fieldOfEach(report, "runs", "detail"),
+                report::toString);
+        Control.assertContains(
+                report.toString(), "has accepted", "at orders-0 offset 0", "hold on acknowledge, applied");
+    }
+
+    @Tag("full")
+    @ParameterizedTest
+    @EnumSource
+    void correctWorkerSurvivesTheFaultsOfQueues(Listener listener) throws Exception {
+        JsonObject report = testWorker(
+                listener,
+                false,
+                "lose-receive-response,lose-acknowledge-request,lose-acknowledge-response,kill-queue-broker,"
+                        + "move-queue-leader,crash-before-acknowledge,crash-after-acknowledge");
+        assertEquals(
+                Collections.nCopies(8, "survived"), Control.fieldOfEach(report, "runs", "result"), report::toString);
+    }
+
+    private JsonObject testWorker(Listener listener, boolean acceptsEarly, String faults) throws IOException {
+        List<String> command = java(
+                TestKitMain.class,
+                "test",
+                "--crash",
+                "--topic=orders=1",
+                "--topic=invoices=1",
+                "--config=group.share.record.lock.duration.ms=2000",
+                "-o=json",
+                "--report=" + directory.resolve("report"),
+                "--faults=" + faults,
+                "--");
+        command.addAll(java(Billing.class, listener.name(), Boolean.toString(acceptsEarly)));
+        Process test = start(command);
+        try {
+            return JsonParser.parseReader(test.inputReader()).getAsJsonObject();
         } finally {
             test.destroyForcibly();
         }

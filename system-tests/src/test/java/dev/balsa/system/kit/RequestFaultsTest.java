@@ -10,6 +10,10 @@ import com.google.protobuf.ByteString;
 import dev.balsa.chaos.kit.cluster.Topics;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.admin.BalsaAdmin;
+import dev.balsa.client.admin.ConfigAdmin;
+import dev.balsa.client.queue.Acknowledgement;
+import dev.balsa.client.queue.Delivery;
+import dev.balsa.client.queue.QueueConsumer;
 import dev.balsa.common.net.GrpcChannels;
 import dev.balsa.proto.v1.AlterConfigsRequest;
 import dev.balsa.proto.v1.ConfigResourceType;
@@ -37,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each rule has the same effect on both listeners, and the verdict tells a bug from its fix. */
 class RequestFaultsTest extends SharedCluster {
@@ -117,12 +122,46 @@ class RequestFaultsTest extends SharedCluster {
                 assertThrows(RuntimeException.class, reader.commit()::run);
                 kit.post("/drain", "{'group': 'billing'}");
             }
-            kit.assertFindings("");
+            kit.assertFindings("'processed': ['o-1', 'o-1']");
+            kit.assertFindings("'processed': ['o-1', 'o-1'], 'exactly_once': true", "processed_twice");
+            assertContains(kit.assertFindings("'processed': []", "finished_unprocessed"), "has accepted");
             kit.post("/reset", "");
             var listing = ListConfigResourcesRequest.newBuilder().setType(type).build();
             Awaitility.await().until(() -> configs.listConfigResources(listing).getNamesCount() == 0);
         } finally {
             channel.shutdownNow();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void onlyUnfinishedAndDeadLetteredRecordsOfAQueueMayBeUnprocessed(boolean hasDeadLetters) {
+        kit.post("/records", "{'topic': 'orders', 'records': ['rejected', 'held', 'accepted', 'last']}");
+        if (hasDeadLetters) {
+            kit.post("/records", "{'topic': 'failed', 'records': ['earlier']}");
+            try (var admin = new BalsaAdmin(Map.of("bootstrap.servers", kit.addresses.grpc()))) {
+                admin.configs()
+                        .alter(
+                                ConfigAdmin.Scope.GROUP,
+                                "billing",
+                                Map.of("errors.deadletterqueue.topic.name", "failed"),
+                                List.of());
+            }
+        }
+        var options = Map.of(
+                "bootstrap.servers", kit.addresses.grpc(), "group.id", "billing", "auto.offset.reset", "earliest");
+        try (var queue = new QueueConsumer(options, "orders")) {
+            List<Delivery> held = queue.receive(4, Duration.ofSeconds(30));
+            queue.acknowledge(Acknowledgement.reject(held.get(0).receipt(), "invalid"));
+            queue.acknowledge(Acknowledgement.accept(held.get(2).receipt()));
+        }
+        kit.assertFindings("'processed': ['rejected', 'accepted']");
+        assertContains(kit.assertFindings("'processed': ['rejected']", "finished_unprocessed"), "offset 2");
+        if (hasDeadLetters) {
+            Awaitility.await().until(() -> kit.values("failed").contains("rejected"));
+            kit.assertFindings("'processed': ['accepted']");
+        } else {
+            assertContains(kit.assertFindings("'processed': ['accepted']", "finished_unprocessed"), "dropped");
         }
     }
 

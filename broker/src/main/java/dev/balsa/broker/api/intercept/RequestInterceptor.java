@@ -20,8 +20,8 @@ public interface RequestInterceptor {
      * What a request did in one partition.
      *
      * @param topicId empty if the topic is unknown
-     * @param firstOffset the first offset written or fetched; -1 if there is none, as with {@code acks=0}
-     * @param endOffset the offset after the last one written or fetched, or the committed offset
+     * @param firstOffset the first offset written, fetched or accepted; -1 if there is none, as with {@code acks=0}
+     * @param endOffset the offset after the last such one, or the committed offset
      * @param leaderEpoch of the append; 0 if unknown, as for a deduplicated retry
      * @param error the name of an error reason, or empty
      */
@@ -45,7 +45,7 @@ public interface RequestInterceptor {
      * Called before the response is sent. Not called for a fetch without records, nor for a request other than produce
      * that has failed as a whole.
      *
-     * @param effects one per write, fetched partition or offset
+     * @param effects one per write, fetched partition, committed offset or range of accepted records
      */
     CompletableFuture<RequestAction> onResponse(InterceptedRequest request, List<Effect> effects);
 

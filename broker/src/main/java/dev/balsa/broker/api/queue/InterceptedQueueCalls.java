@@ -4,6 +4,7 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.RequestContext;
 import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
 import dev.balsa.broker.api.intercept.Interception;
+import dev.balsa.broker.api.intercept.RequestInterceptor.Effect;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.proto.v1.AcknowledgeRequest;
@@ -15,6 +16,7 @@ import dev.balsa.proto.v1.ReceiveResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 /** Shows Receive and Acknowledge calls to the interceptor of the broker that the client has called. */
 record InterceptedQueueCalls(Interception interception, DeliveryDependencies shared) {
@@ -38,7 +40,8 @@ record InterceptedQueueCalls(Interception interception, DeliveryDependencies sha
         }
         Receipts receipts = shared.receipts(request.getGroup());
         List<String> topics = request.getAcknowledgementsList().stream()
-                .flatMap(each -> topic(receipts, each.getReceipt()).stream())
+                .flatMap(each -> locate(receipts, each.getReceipt()).stream())
+                .map(Effect::topic)
                 .toList();
         return interception
                 .begin(context, Operation.ACKNOWLEDGE, topics, request.getGroup(), "", 0)
@@ -46,15 +49,32 @@ record InterceptedQueueCalls(Interception interception, DeliveryDependencies sha
                         serve,
                         response -> response.getResultsList().stream().allMatch(AcknowledgeResult::hasError)
                                 ? null
-                                : List.of());
+                                : accepted(receipts, request, response));
     }
 
-    private Optional<String> topic(Receipts receipts, String receipt) {
+    private List<Effect> accepted(Receipts receipts, AcknowledgeRequest request, AcknowledgeResponse response) {
+        return IntStream.range(0, response.getResultsCount())
+                .filter(index -> !response.getResults(index).hasError())
+                .mapToObj(request::getAcknowledgements)
+                .filter(each -> each.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT)
+                .flatMap(each -> locate(receipts, each.getReceipt()).stream())
+                .toList();
+    }
+
+    private Optional<Effect> locate(Receipts receipts, String text) {
         MetadataImage image = shared.metadata().image();
         try {
-            return Optional.ofNullable(
-                            image.queues().get(receipts.decode(receipt).queueId()))
-                    .map(queue -> image.topicNames().get(queue.topicId()));
+            var receipt = receipts.decode(text);
+            return Optional.ofNullable(image.queues().get(receipt.queueId()))
+                    .map(queue -> image.topic(queue.topicId()))
+                    .map(topic -> new Effect(
+                            topic.name(),
+                            topic.id().toString(),
+                            receipt.partition(),
+                            receipt.offset(),
+                            receipt.offset() + 1,
+                            0,
+                            ""));
         } catch (FailureException e) {
             // The response reports the malformed receipt.
             return Optional.empty();

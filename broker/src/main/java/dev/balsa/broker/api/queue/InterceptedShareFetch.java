@@ -5,6 +5,7 @@ import dev.balsa.broker.api.access.Access;
 import dev.balsa.broker.api.intercept.InjectedError;
 import dev.balsa.broker.api.intercept.InterceptedRequest.Operation;
 import dev.balsa.broker.api.intercept.Interception;
+import dev.balsa.broker.api.intercept.RequestInterceptor.Effect;
 import dev.balsa.broker.api.queue.ShareFetchApi.Outcome;
 import dev.balsa.broker.api.queue.ShareFetchApi.Partition;
 import dev.balsa.broker.api.queue.ShareFetchApi.Request;
@@ -12,6 +13,7 @@ import dev.balsa.broker.api.queue.ShareFetchApi.Response;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TopicImage;
 import dev.balsa.broker.partition.queue.ShareAck;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -88,8 +90,24 @@ final class InterceptedShareFetch {
                     return serve.apply(others).thenApply(served -> fail(operation, partitions, error, served));
                 })
                 .thenCompose(served -> served.outcomes().stream().anyMatch(outcome -> hadEffect(operation, outcome))
-                        ? call.onResponse(List.of()).thenApply(error -> fail(operation, partitions, error, served))
+                        ? call.onResponse(operation == Operation.ACKNOWLEDGE ? accepted(call, served) : List.of())
+                                .thenApply(error -> fail(operation, partitions, error, served))
                         : CompletableFuture.completedFuture(served));
+    }
+
+    private List<Effect> accepted(Interception.Call call, Response served) {
+        List<Effect> effects = new ArrayList<>();
+        for (Outcome outcome : served.outcomes()) {
+            Partition partition = outcome.partition();
+            if (outcome.ackFailure() == null
+                    && request.acks().get(partition) instanceof Result.Ok<List<ShareAck>>(var acks)) {
+                acks.stream()
+                        .filter(ack -> ack.type() == ShareAck.Type.ACCEPT)
+                        .forEach(ack -> effects.add(call.effect(
+                                topic(partition), partition.index(), ack.firstOffset(), ack.lastOffset() + 1, 0)));
+            }
+        }
+        return effects;
     }
 
     private static boolean hadEffect(Operation operation, Outcome outcome) {

@@ -20,10 +20,12 @@ import dev.balsa.proto.v1.GroupServiceGrpc;
 import dev.balsa.proto.v1.GroupState;
 import dev.balsa.proto.v1.ListConfigResourcesRequest;
 import dev.balsa.proto.v1.ListGroupsRequest;
+import dev.balsa.proto.v1.ListQueuesRequest;
 import dev.balsa.proto.v1.ListTransactionsRequest;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionError;
 import dev.balsa.proto.v1.Queue;
+import dev.balsa.proto.v1.QueuePartition;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.TopicMetadata;
 import dev.balsa.proto.v1.TopicPartition;
@@ -40,6 +42,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 
 /** Inspects and removes the consumer groups and transactions of a test cluster. Blocking and thread-safe. */
 public final class Groups {
@@ -69,6 +72,35 @@ public final class Groups {
             token = page.getNextPageToken();
         } while (!token.isEmpty());
         return names;
+    }
+
+    /** The consumer groups and the share groups. */
+    public List<String> allNames() {
+        return Stream.concat(names().stream(), shareGroups().stream()).toList();
+    }
+
+    public List<String> shareGroups() {
+        return rpc
+                .call(QueueServiceGrpc.getListQueuesMethod(), ListQueuesRequest.getDefaultInstance())
+                .getQueuesList()
+                .stream()
+                .map(Queue::getGroup)
+                .distinct()
+                .toList();
+    }
+
+    /** Describes the queues of a share group, once all their partitions respond. */
+    public List<Queue> queues(String group) {
+        return rpc.call(
+                        QueueServiceGrpc.getDescribeQueueMethod(),
+                        DescribeQueueRequest.newBuilder().setGroup(group).build(),
+                        response -> response.getQueuesList().stream()
+                                .flatMap(queue -> queue.getPartitionsList().stream())
+                                .filter(QueuePartition::hasError)
+                                .findFirst()
+                                .orElse(QueuePartition.getDefaultInstance())
+                                .getError())
+                .getQueuesList();
     }
 
     public Optional<DescribeGroupResponse> find(String group) {

@@ -68,7 +68,8 @@ public final class RuleInterceptor implements RequestInterceptor {
         return onThread(() -> {
             Evidence evidence = shared.evidence();
             evidence.onAppended(key(request), effects);
-            List<String> succeeded = effects.isEmpty()
+            // The effects of an acknowledge request leave out released and rejected records.
+            List<String> succeeded = effects.isEmpty() || request.operation() == Operation.ACKNOWLEDGE
                     ? request.topics()
                     : effects.stream()
                             .filter(effect -> effect.error().isEmpty())

@@ -196,23 +196,15 @@ public final class Campaign {
             // A program that fails claims nothing about its writes.
             claims.add("sent", new JsonArray());
         }
-        if (claims.has("processed") && kit.groups().names().isEmpty()) {
-            dropProcessed(claims, isBaseline && kit.rules().successes(Operation.RECEIVE) > 0);
+        if (claims.has("processed") && kit.groups().allNames().isEmpty()) {
+            // Without a group, nothing is committed or finished.
+            claims.remove("processed");
         } else if (claims.has("processed") && !settings.group().isEmpty()) {
             claims.addProperty("group", settings.group());
         }
         Checkers.Result result = kit.checkWithoutRules(Claims.of(new Arguments(claims)));
         Files.writeString(settings.report().resolve(label + ".html"), TimelinePage.render(result));
         return result.verdict().findings();
-    }
-
-    /** Without a consumer group, no offset is committed. A queue finishes records nevertheless, and could lose them. */
-    static void dropProcessed(JsonObject claims, boolean usesQueues) {
-        if (usesQueues) {
-            throw ControlException.invalid("BALSA_PROCESSED cannot be checked for a queue; do not write that file,"
-                    + " and make the program exit with an error if a result is missing");
-        }
-        claims.remove("processed");
     }
 
     /** Injects a fault while the rule holds a request. Returns false if its target has gone. */
@@ -227,7 +219,7 @@ public final class Campaign {
                     Polling.holdsWithin(PAUSE, () -> !program.isRunning());
                     inject("do", "resume", "broker", broker);
                 }
-                case MOVE_LEADER ->
+                case MOVE_LEADER, MOVE_QUEUE_LEADER ->
                     inject("do", "move_leader", "topic", topic, "partition", partitionLedBy(rule.lastBroker(), topic));
                 case UNAVAILABLE -> {
                     inject("do", "unavailable", "topic", topic, "ms", UNAVAILABLE_MS);
@@ -248,7 +240,7 @@ public final class Campaign {
                 }
                 case ABORT_TRANSACTION ->
                     inject("do", "abort_transaction", "transactional_id", request.transactionalId(), "timeout_ms", 0);
-                case CRASH_BEFORE_COMMIT, CRASH_AFTER_COMMIT -> {
+                case CRASH_BEFORE_COMMIT, CRASH_AFTER_COMMIT, CRASH_BEFORE_ACKNOWLEDGE, CRASH_AFTER_ACKNOWLEDGE -> {
                     program.kill();
                     rule.release(true);
                     groupsWithMembers()

@@ -47,7 +47,18 @@ public enum Scenario {
             Operation.END_TRANSACTION, "a transaction ends and the response is lost", "lose_response"),
     ABORT_TRANSACTION(Operation.END_TRANSACTION, "a transaction times out just before its commit"),
     CRASH_BEFORE_COMMIT(Operation.COMMIT, "the program is killed as it commits, and run again (needs --crash)"),
-    CRASH_AFTER_COMMIT(Operation.COMMIT, "the program is killed once it has committed, and run again (needs --crash)");
+    CRASH_AFTER_COMMIT(Operation.COMMIT, "the program is killed once it has committed, and run again (needs --crash)"),
+    LOSE_RECEIVE_RESPONSE(Operation.RECEIVE, "records of a queue are locked, and lost on their way", "lose_response"),
+    LOSE_ACKNOWLEDGE_REQUEST(
+            Operation.ACKNOWLEDGE, "an acknowledgement is lost before it takes effect", "lose_request"),
+    LOSE_ACKNOWLEDGE_RESPONSE(
+            Operation.ACKNOWLEDGE, "an acknowledgement takes effect and its response is lost", "lose_response"),
+    KILL_QUEUE_BROKER(Operation.ACKNOWLEDGE, "a broker is killed as it receives an acknowledgement", "kill_broker"),
+    MOVE_QUEUE_LEADER(Operation.ACKNOWLEDGE, "leadership moves while records of a queue are locked"),
+    CRASH_BEFORE_ACKNOWLEDGE(
+            Operation.ACKNOWLEDGE, "the program is killed as it acknowledges, and run again (needs --crash)"),
+    CRASH_AFTER_ACKNOWLEDGE(
+            Operation.ACKNOWLEDGE, "the program is killed once it has acknowledged, and run again (needs --crash)");
 
     private final @Nullable Operation operation;
     private final String description;
@@ -75,12 +86,21 @@ public enum Scenario {
     }
 
     boolean crashesProgram() {
-        return this == CRASH_BEFORE_COMMIT || this == CRASH_AFTER_COMMIT;
+        return this == CRASH_BEFORE_COMMIT || this == CRASH_BEFORE_ACKNOWLEDGE || crashesAfterEffect();
+    }
+
+    private boolean crashesAfterEffect() {
+        return this == CRASH_AFTER_COMMIT || this == CRASH_AFTER_ACKNOWLEDGE;
     }
 
     /** Whether another replica must take over a partition. */
     boolean needsReplicas() {
-        return this == LOSE_UNREPLICATED || this == KILL_LEADER || this == MOVE_LEADER || this == KILL_COORDINATOR;
+        return this == LOSE_UNREPLICATED
+                || this == KILL_LEADER
+                || this == MOVE_LEADER
+                || this == KILL_COORDINATOR
+                || this == KILL_QUEUE_BROKER
+                || this == MOVE_QUEUE_LEADER;
     }
 
     boolean holds() {
@@ -106,8 +126,7 @@ public enum Scenario {
     Rule rule(Operation on, int skip) {
         List<Object> fields = new ArrayList<>(List.of("on", Arguments.nameOf(on), "skip", skip, "do"));
         // Most fetches are empty, and only a response shows which are not.
-        fields.addAll(
-                holds() ? List.of("hold", "applied", on == Operation.FETCH || this == CRASH_AFTER_COMMIT) : effect);
+        fields.addAll(holds() ? List.of("hold", "applied", on == Operation.FETCH || crashesAfterEffect()) : effect);
         return Rule.parse(Arguments.of(fields.toArray()));
     }
 

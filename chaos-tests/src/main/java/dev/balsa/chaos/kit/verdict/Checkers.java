@@ -5,6 +5,7 @@ import dev.balsa.chaos.kit.cluster.Topics;
 import dev.balsa.chaos.kit.cluster.Topology;
 import dev.balsa.chaos.kit.json.ControlException;
 import dev.balsa.proto.v1.DescribeGroupResponse;
+import dev.balsa.proto.v1.Queue;
 import dev.balsa.proto.v1.RebalanceCause;
 import dev.balsa.proto.v1.TopicPartition;
 import java.time.Duration;
@@ -63,7 +64,21 @@ public final class Checkers {
         checkWrites(seen, logs, claims, findings);
         List<Claims.Name> processed = claims.processed();
         if (processed != null) {
-            checkCommits(seen, logs, claims, processed, findings);
+            String group = claims.group().isEmpty() ? onlyGroup() : claims.group();
+            if (groups.shareGroups().contains(group)) {
+                List<Queue> queues = groups.queues(group);
+                List<TopicLog> read = queues.stream()
+                        .flatMap(queue -> Stream.ofNullable(logs.get(queue.getTopic())))
+                        .toList();
+                new CommitChecker(seen, group, read, processed, findings)
+                        .checkQueues(
+                                queues,
+                                claims.isExactlyOnce()
+                                        ? CommitChecker.Repetition.FORBIDDEN
+                                        : CommitChecker.Repetition.ALLOWED);
+            } else {
+                checkCommits(seen, logs, groups.await(group, Duration.ZERO), claims, processed, findings);
+            }
         }
         all.addAll(0, findings.toList());
         return new Result(
@@ -99,11 +114,10 @@ public final class Checkers {
     private void checkCommits(
             Evidence.Snapshot seen,
             Map<String, TopicLog> logs,
+            DescribeGroupResponse group,
             Claims claims,
             List<Claims.Name> processed,
             Findings findings) {
-        DescribeGroupResponse group =
-                groups.await(claims.group().isEmpty() ? onlyGroup() : claims.group(), Duration.ZERO);
         Map<TopicPartition, Long> committed = groups.committed(group.getGroup());
         List<TopicLog> read = Stream.concat(
                         committed.keySet().stream().map(TopicPartition::getTopic),
@@ -126,7 +140,7 @@ public final class Checkers {
     }
 
     private String onlyGroup() {
-        List<String> names = groups.names();
+        List<String> names = groups.allNames();
         if (names.size() != 1) {
             throw ControlException.invalid(
                     names.isEmpty()

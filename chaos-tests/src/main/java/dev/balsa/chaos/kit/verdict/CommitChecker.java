@@ -9,6 +9,7 @@ import dev.balsa.chaos.kit.verdict.Consumption.GroupPartition;
 import dev.balsa.chaos.kit.verdict.Finding.Kind;
 import dev.balsa.chaos.kit.verdict.Findings.Details;
 import dev.balsa.chaos.kit.verdict.TopicLog.Stored;
+import dev.balsa.proto.v1.Queue;
 import dev.balsa.proto.v1.TopicPartition;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,9 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
-/** Compares a group's committed offsets with the records that its application has processed. */
+/** Compares what a group has committed or finished with the records that its application has processed. */
 final class CommitChecker {
     /** Why a record may have been processed twice. */
     enum Repetition {
@@ -77,21 +79,44 @@ final class CommitChecker {
     }
 
     void check(Map<TopicPartition, Long> committed, Repetition repetition) {
+        compare(repetition, "isolation.level", (log, record) -> {
+            long offset = committed.getOrDefault(Topics.target(log.name(), record.partition()), 0L);
+            if (record.offset() < offset) {
+                reportSkipped(log, record, offset);
+            }
+        });
+    }
+
+    void checkQueues(List<Queue> queues, Repetition repetition) {
+        Map<TopicPartition, Long> starts = new HashMap<>();
+        // With a dead-letter topic, a record that is finished without being accepted is not lost.
+        queues.stream()
+                .filter(queue -> queue.getDeadLetterTopic().isEmpty())
+                .forEach(queue -> queue.getPartitionsList()
+                        .forEach(each -> starts.put(
+                                Topics.target(queue.getTopic(), each.getPartition()), each.getStartOffset())));
+        compare(repetition, "the group option share.isolation.level", (log, record) -> {
+            Optional<Commit> accept = evidence.consumption().acceptance(key(log, record), record.offset());
+            if (accept.isPresent()
+                    || record.offset() < starts.getOrDefault(Topics.target(log.name(), record.partition()), 0L)) {
+                reportFinished(log, record, accept);
+            }
+        });
+    }
+
+    private void compare(Repetition repetition, String isolationOption, BiConsumer<TopicLog, Stored> onUnprocessed) {
         for (TopicLog log : logs) {
             boolean isReadOnce = evidence.consumption().replays.stream()
                     .noneMatch(replay -> replay.input().equals(log.name()));
             log.records()
                     .filter(record -> !record.isVisible())
-                    .forEach(record -> checkAborted(log, record, isReadOnce));
+                    .forEach(record -> checkAborted(log, record, isReadOnce, isolationOption));
         }
         for (TopicLog log : logs) {
             log.records().filter(Stored::isVisible).forEach(record -> {
                 List<Name> names = names(log, record);
                 if (names.stream().noneMatch(processed::containsKey)) {
-                    long offset = committed.getOrDefault(Topics.target(log.name(), record.partition()), 0L);
-                    if (record.offset() < offset) {
-                        reportSkipped(log, record, offset);
-                    }
+                    onUnprocessed.accept(log, record);
                 } else if (repetition != Repetition.ALLOWED
                         && names.stream().anyMatch(name -> hasSurplus(name) && !aborted.contains(name))) {
                     reportRepeated(log, record, repetition);
@@ -105,7 +130,7 @@ final class CommitChecker {
     }
 
     /** A producer usually repeats an aborted record. Reading that copy twice would explain the surplus too. */
-    private void checkAborted(TopicLog log, Stored record, boolean isReadOnce) {
+    private void checkAborted(TopicLog log, Stored record, boolean isReadOnce, String isolationOption) {
         boolean isFetchedOnce = isReadOnce
                 && evidence.consumption().firstFetched.getOrDefault(key(log, record), Long.MAX_VALUE)
                         <= record.offset();
@@ -121,7 +146,7 @@ final class CommitChecker {
                     () -> new Details(
                             describe(log, record) + " was processed, although its transaction has not committed",
                             evidence.faultBefore(Integer.MAX_VALUE, ""),
-                            "set isolation.level=read_committed",
+                            "set " + isolationOption + "=read_committed",
                             List.of()));
         }
     }
@@ -142,6 +167,24 @@ final class CommitChecker {
                             : "the group started after this record; set auto.offset.reset=earliest",
                     commit.map(Commit::event).stream().toList());
         });
+    }
+
+    private void reportFinished(TopicLog log, Stored record, Optional<Commit> accept) {
+        findings.add(
+                Kind.FINISHED_UNPROCESSED,
+                accept.map(Commit::client).orElse(""),
+                log.name(),
+                () -> new Details(
+                        "group " + Arguments.quoted(group) + " has "
+                                + (accept.isPresent() ? "accepted " : "dropped or skipped ") + describe(log, record)
+                                + ", but never processed it",
+                        evidence.faultBefore(
+                                Integer.MAX_VALUE, accept.map(Commit::fault).orElse("")),
+                        accept.isPresent()
+                                ? "accept a record only after its result is stored, and release it if that fails"
+                                : "set the group options errors.deadletterqueue.topic.name, for records that fail, and"
+                                        + " share.auto.offset.reset=earliest, for those older than the queue",
+                        accept.map(Commit::event).stream().toList()));
     }
 
     private void reportRepeated(TopicLog log, Stored record, Repetition repetition) {

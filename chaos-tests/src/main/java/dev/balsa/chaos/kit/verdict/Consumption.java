@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -35,6 +36,9 @@ final class Consumption {
     final Map<GroupPartition, Long> firstFetched = new HashMap<>();
     final Map<GroupPartition, List<Commit>> commits = new HashMap<>();
     final Map<GroupPartition, String> lastReaders = new HashMap<>();
+    /** The ranges that share groups have accepted, by first offset. A commit's offset is the end of its range. */
+    final Map<GroupPartition, NavigableMap<Long, Commit>> accepted = new HashMap<>();
+
     final List<Replay> replays = new ArrayList<>();
     /** The transactional ids that commit offsets within their transactions. */
     final Set<String> atomicPipelines = new HashSet<>();
@@ -80,10 +84,24 @@ final class Consumption {
         commits.computeIfAbsent(key, _ -> new ArrayList<>()).add(commit);
     }
 
+    void onAccepted(String group, Commit commit, Effect effect) {
+        var key = new GroupPartition(group, effect.topic(), effect.partition());
+        lastReaders.put(key, commit.client());
+        accepted.computeIfAbsent(key, _ -> new TreeMap<>()).putIfAbsent(effect.firstOffset(), commit);
+    }
+
+    Optional<Commit> acceptance(GroupPartition key, long offset) {
+        return Optional.ofNullable(accepted.get(key))
+                .map(ranges -> ranges.floorEntry(offset))
+                .map(Map.Entry::getValue)
+                .filter(range -> offset < range.offset());
+    }
+
     Consumption copy() {
         Consumption copy = new Consumption();
         copy.firstFetched.putAll(firstFetched);
         commits.forEach((key, each) -> copy.commits.put(key, List.copyOf(each)));
+        accepted.forEach((key, each) -> copy.accepted.put(key, new TreeMap<>(each)));
         copy.replays.addAll(replays);
         copy.lastReaders.putAll(lastReaders);
         copy.hasDisturbedCommits = hasDisturbedCommits;

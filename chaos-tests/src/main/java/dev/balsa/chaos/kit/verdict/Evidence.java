@@ -197,7 +197,12 @@ public final class Evidence {
                     }
                 }
             }
-            case COMMIT, HEARTBEAT, JOIN, METADATA, RECEIVE, ACKNOWLEDGE -> {}
+            case RECEIVE -> {
+                if (isSent && admit(1)) {
+                    add(Event.Kind.FETCHED, client, "receives records for group " + Arguments.quoted(request.group()));
+                }
+            }
+            case COMMIT, HEARTBEAT, JOIN, METADATA, ACKNOWLEDGE -> {}
         }
     }
 
@@ -217,6 +222,14 @@ public final class Evidence {
                         "commits offset " + effect.endOffset() + " of " + name(effect) + " for group " + group);
                 consumption.onCommitted(
                         request, new Consumption.Commit(event, client, effect.endOffset(), rule), effect);
+            } else if (request.operation() == Operation.ACKNOWLEDGE && admit(1)) {
+                int event = add(
+                        Event.Kind.COORDINATED,
+                        client,
+                        "accepts " + name(effect) + " from offset " + effect.firstOffset() + " to "
+                                + (effect.endOffset() - 1) + " for group " + group);
+                consumption.onAccepted(
+                        request.group(), new Consumption.Commit(event, client, effect.endOffset(), rule), effect);
             }
         }
     }
