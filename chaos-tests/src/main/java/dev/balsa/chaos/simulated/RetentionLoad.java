@@ -26,6 +26,7 @@ final class RetentionLoad {
     private final List<Topic> topics = new ArrayList<>();
     private final List<RetentionScanner> scanners = new ArrayList<>();
     private final List<SimulatedClientProcess> writers = new ArrayList<>();
+    private final List<SimulatedClientProcess> finishers = new ArrayList<>();
     private final boolean hasSeveralBrokers;
     private boolean isFinishing;
 
@@ -83,6 +84,7 @@ final class RetentionLoad {
             RetentionScanner scanner = new RetentionScanner(reader, context.workload(), topic.oracle());
             reader.start(scanner, () -> isFinishing ? 300 : reader.random().between(300, 1_500));
             scanners.add(scanner);
+            finishers.add(reader);
 
             if (features.contains(Feature.OPTION_CHANGES)) {
                 SimulatedClientProcess changer = context.newProcess();
@@ -122,7 +124,13 @@ final class RetentionLoad {
                     new OptionChanger(
                             changer, context.workload(), topic.oracle(), RetentionOptions::expiringEverything),
                     () -> changer.nowMs() == beganMs ? 1 : 5_000);
+            finishers.add(changer);
         }
+    }
+
+    /** Stops the remaining clients. */
+    void close() {
+        finishers.forEach(SimulatedClientProcess::stop);
     }
 
     boolean hasEverythingExpired() {

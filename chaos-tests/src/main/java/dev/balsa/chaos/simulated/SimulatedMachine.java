@@ -15,6 +15,7 @@ import dev.balsa.chaos.workload.TieredTopics;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.store.JournaledLogStore;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.InvariantViolation;
@@ -71,6 +72,7 @@ final class SimulatedMachine {
     private CrashFs disk;
     private MemoryStateStore state = new MemoryStateStore();
     private long wallOffsetMs;
+    private boolean hasClockJumped;
     private long clockErrorMs;
     private Consumer<MetadataImage> imageWatcher = _ -> {};
     private long watchedVersion = -1;
@@ -224,9 +226,20 @@ final class SimulatedMachine {
         return startupOperations;
     }
 
+    boolean observesMetadata() {
+        return runningReplicas().stream()
+                .filter(group -> group.id().equals(RaftGroupId.METADATA))
+                .map(RaftGroup::status)
+                .anyMatch(status -> !status.configuration().isVoter(status.self()));
+    }
+
     boolean hasAwakeReplicas() {
+        return awakeReplicas() > 0;
+    }
+
+    int awakeReplicas() {
         MultiRaftHost host = platform == null ? null : platform.loops();
-        return host != null && host.awakeReplicas() > 0;
+        return host == null ? 0 : host.awakeReplicas();
     }
 
     int quiescentReplicas() {
@@ -576,6 +589,11 @@ final class SimulatedMachine {
 
     void jumpWallClock(long ms) {
         wallOffsetMs += ms;
+        hasClockJumped = true;
+    }
+
+    boolean hasClockJumped() {
+        return hasClockJumped;
     }
 
     /** Sets the lasting error of the wall clock, to which jumps add. */

@@ -166,7 +166,7 @@ public final class SimulatedRun {
 
         hasCompaction = features.contains(Feature.COMPACTION);
         topics = topics(context.workload(), SimulatedQueues.draw(context, features, coverage), features, isSwarm);
-        queues = features.contains(Feature.QUEUES) ? new SimulatedQueues(context, topics.queues()) : null;
+        queues = features.contains(Feature.QUEUES) ? new SimulatedQueues(context, machines, topics.queues()) : null;
         workload = new SimulatedWorkload(context, topics);
         retention = hasRetention(features) ? new RetentionLoad(context, machines, features) : null;
         if (isSwarm && world.random("balance").chance(0.5)) {
@@ -412,6 +412,9 @@ public final class SimulatedRun {
         if (retention != null) {
             retention.start();
         }
+        if (queues != null) {
+            queues.start();
+        }
         classicMembers.forEach(ClassicGroupClient::start);
         Optional<SimulatedShareGroup> shareGroup = Optional.ofNullable(queues)
                 .filter(_ -> features.contains(Feature.CLASSIC_GROUPS))
@@ -453,6 +456,9 @@ public final class SimulatedRun {
         adminProcess.stop();
         watcherProcess.stop();
         workload.stop();
+        if (queues != null) {
+            queues.stop();
+        }
         tiering.ifPresent(TieringLoad::stop);
         backups.ifPresent(SimulatedBackups::stop);
         advance(LAST_CALLS_MS);
@@ -502,10 +508,6 @@ public final class SimulatedRun {
         }
         if (queues != null) {
             queues.audit();
-            // These have readers that never stop, or observers that keep the metadata log awake.
-            if (retention == null && !hasStore() && membership == null) {
-                queues.awaitQuiescence(machines);
-            }
         }
         if (hasStore()) {
             BucketAudit audit =
@@ -514,6 +516,11 @@ public final class SimulatedRun {
                 audit.takeOverFirst();
             }
             new Waiter(world).until("at-rest", audit::isDone, audit::finding);
+        }
+        if (queues != null) {
+            Optional.ofNullable(retention).ifPresent(RetentionLoad::close);
+            tiering.ifPresent(TieringLoad::close);
+            queues.awaitQuiescence();
         }
         if (features.contains(Feature.CLUSTER_RESTORE)) {
             backups.orElseThrow().restoreIntoNewCluster(queues);

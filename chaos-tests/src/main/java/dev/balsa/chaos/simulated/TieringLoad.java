@@ -17,6 +17,7 @@ final class TieringLoad {
 
     private final SimulatedClientContext context;
     private final List<SimulatedClientProcess> writers = new ArrayList<>();
+    private final SimulatedClientProcess reader;
     private final RetentionScanner scanner;
     private final ArchiveAdmin admin;
 
@@ -25,7 +26,7 @@ final class TieringLoad {
         this.context = context;
         WorkloadContext workload = context.workload();
         RetentionOracle oracle = new RetentionOracle(TOPIC, context.world()::nowMs);
-        SimulatedClientProcess reader = context.newProcess();
+        reader = context.newProcess();
         scanner = new RetentionScanner(reader, workload, oracle);
         reader.start(scanner, () -> reader.random().between(300, 2_500));
         SimulatedClientProcess operator = context.newProcess();
@@ -46,6 +47,11 @@ final class TieringLoad {
     void stop() {
         writers.forEach(SimulatedClientProcess::stop);
         admin.finish();
+    }
+
+    /** Stops the reader. */
+    void close() {
+        reader.stop();
     }
 
     void awaitScanSince(long timeMs) {

@@ -13,9 +13,11 @@ import java.util.Optional;
  * The rules for locks, delivery counts, delays and key order. A record is locked at some time during its Receive, so
  * each rule compares the latest time of one event with the earliest of another.
  *
- * @param clockErrorMs by how much the brokers' dates may differ
+ * @param misdated the periods in which a leader may have taken over with a wrong cluster time
  */
-record DeliveryRules(QueueSpec queue, int deliveryLimit, long clockErrorMs) {
+record DeliveryRules(QueueSpec queue, int deliveryLimit, List<Period> misdated) {
+    record Period(long fromMs, long toMs) {}
+
     private record Key(int partition, ByteString bytes) {}
 
     List<String> violations(List<QueueAttempt> attempts) {
@@ -70,7 +72,10 @@ record DeliveryRules(QueueSpec queue, int deliveryLimit, long clockErrorMs) {
             return Optional.of("two locks");
         } else if (earlier.hasReceipt() && earlier.isConfirmed(AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE)) {
             long delayMs = earlier.decision().hasDelayMs() ? earlier.decision().getDelayMs() : QueueLoad.BACKOFF_MS;
-            if (later.returnedMs - earlier.decidedMs() < delayMs * 95 / 100 - clockErrorMs) {
+            if (later.returnedMs - earlier.decidedMs() < delayMs * 95 / 100
+                    && misdated.stream()
+                            .noneMatch(period ->
+                                    period.fromMs() <= later.returnedMs && period.toMs() >= earlier.decidedMs())) {
                 return Optional.of("short delay");
             }
         }

@@ -119,13 +119,17 @@ final class DrainedQueue {
         var delivered = QueueAttempt.byRecord(attempts);
         for (QueueAttempt before : original) {
             for (QueueAttempt after : delivered.getOrDefault(before.position(), List.of())) {
-                if (before.isLast() && before.confirmedMs() < beganMs) {
+                if ((before.isLast() || before.count() == QueueLoad.DELIVERY_LIMIT) && before.confirmedMs() < beganMs) {
                     wrong.add("finished record: the restore has " + after + " despite " + before);
                 } else if (before.returnedMs < beganMs && after.count() <= before.count()) {
                     wrong.add("delivery count: the restore has " + after + " despite " + before);
                 }
             }
         }
+        delivered.values().stream()
+                .flatMap(ofRecord -> ofRecord.stream().skip(1))
+                .filter(again -> again.count() > QueueLoad.DELIVERY_LIMIT)
+                .forEach(again -> wrong.add("delivery count: " + again + " repeats no interrupted delivery"));
         Set<Position> lost = new TreeSet<>(records.keySet());
         lost.removeAll(delivered.keySet());
         lost.removeAll(letters.keySet());

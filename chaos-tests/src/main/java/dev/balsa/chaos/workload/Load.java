@@ -292,7 +292,7 @@ public final class Load implements AutoCloseable {
     /** Tells the final read not to expect the brokers to keep time limits. */
     public void expectClockJumps() {
         hasClockJumps = true;
-        topics.queues().expectClockJumps();
+        topics.queues().excuseShortDelays(Long.MIN_VALUE, Long.MAX_VALUE);
     }
 
     /** Crashes and replaces a producer or a group member. A crashed member does not leave its group. */

@@ -42,6 +42,7 @@ final class QueueAttempt {
     private volatile long decidedMs = NEVER;
     private volatile long confirmedMs = NEVER;
     private volatile long refusedMs = NEVER;
+    private volatile long releasedMs = NEVER;
     private volatile long resultOffset = -1;
 
     QueueAttempt(Delivery delivery, long invokedMs, long returnedMs) {
@@ -73,6 +74,15 @@ final class QueueAttempt {
 
     void onRenewed(long renewalInvokedMs) {
         lockedMs = renewalInvokedMs;
+    }
+
+    /** The broker may release the record from this time on, although the consumer has not acknowledged it. */
+    void mayUnlockFrom(long timeMs) {
+        releasedMs = Math.min(releasedMs, timeMs);
+    }
+
+    private long lockEndMs() {
+        return Math.min(releasedMs, lockedMs + MIN_LOCK_MS);
     }
 
     void onResultWritten(long offset) {
@@ -134,12 +144,12 @@ final class QueueAttempt {
     }
 
     boolean wasRefusedWhileLocked() {
-        return refusedMs < lockedMs + MIN_LOCK_MS;
+        return refusedMs < lockEndMs();
     }
 
     /** Returns the earliest time at which the lock can have ended. */
     long unlockedMs() {
-        return hasReceipt() ? Math.min(decidedMs, lockedMs + MIN_LOCK_MS) : invokedMs;
+        return hasReceipt() ? Math.min(decidedMs, lockEndMs()) : invokedMs;
     }
 
     @Override
@@ -149,6 +159,7 @@ final class QueueAttempt {
                 + (decidedMs == NEVER ? "" : ", " + decision.getType() + " at " + decidedMs)
                 + (decision.hasDelayMs() ? " for " + decision.getDelayMs() + " ms" : "")
                 + (confirmedMs == NEVER ? "" : ", confirmed at " + confirmedMs)
+                + (releasedMs == NEVER ? "" : ", releasable from " + releasedMs)
                 + (refusedMs == NEVER ? "" : ", refused at " + refusedMs) + ")";
     }
 }

@@ -13,6 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +48,8 @@ public final class QueueLoad {
         FEW_LOCKS,
         /** Workers produce a result before they accept a record. */
         RESULTS,
+        /** The queues also have consumers that use share sessions directly. */
+        SHARE_SESSIONS,
         /** Two more queues also have consumers that use client libraries. */
         LIBRARIES
     }
@@ -57,7 +62,7 @@ public final class QueueLoad {
 
     private final Cleanup cleanup;
     private final Set<Variant> variants;
-    private volatile long clockErrorMs;
+    private final List<DeliveryRules.Period> misdated = new CopyOnWriteArrayList<>();
 
     public QueueLoad(WorkloadContext main, Cleanup cleanup, Set<Variant> variants, Coverage coverage) {
         this.coverage = coverage;
@@ -82,7 +87,7 @@ public final class QueueLoad {
                 !isOrdered && variants.contains(Variant.DROPS) ? "" : deadLetters.topic(),
                 isOrdered,
                 /* readCommitted= */ isOrdered != variants.contains(Variant.SWAPPED_ISOLATION),
-                hasLibraries);
+                hasLibraries || variants.contains(Variant.SHARE_SESSIONS));
     }
 
     /** Returns the topic with keyed records, whose second partition is mostly idle. */
@@ -94,9 +99,14 @@ public final class QueueLoad {
         return cleanup == Cleanup.COMPACTION;
     }
 
-    /** Lets a delay end early, because a new leader knows only its date. */
-    public void expectClockJumps() {
-        clockErrorMs = Integer.MAX_VALUE;
+    /** Reports a period in which a leader may have changed after a clock jump. It knows only the date of a delay. */
+    public void excuseShortDelays(long fromMs, long toMs) {
+        misdated.add(new DeliveryRules.Period(fromMs, toMs));
+    }
+
+    /** Returns the topics that the queues consume. */
+    public List<String> topics() {
+        return ledgers.stream().map(ledger -> ledger.queue().topic()).toList();
     }
 
     /**
@@ -170,6 +180,27 @@ public final class QueueLoad {
         return factories;
     }
 
+    /**
+     * Returns two workers for each queue, if the workload has {@link Variant#SHARE_SESSIONS}.
+     *
+     * @param connect connects a process to the broker with an index
+     */
+    public List<Function<ClientProcess, RawClient>> sessionWorkers(
+            Function<String, UUID> topicIds, BiFunction<ClientProcess, Integer, ShareConnection> connect) {
+        List<Function<ClientProcess, RawClient>> factories = new ArrayList<>();
+        for (QueueLedger ledger : ledgers) {
+            factories.addAll(Collections.nCopies(
+                    variants.contains(Variant.SHARE_SESSIONS) ? 2 : 0,
+                    process -> new ShareSessionWorker(
+                            process,
+                            this,
+                            ledger,
+                            topicIds.apply(ledger.queue().topic()),
+                            broker -> connect.apply(process, broker))));
+        }
+        return factories;
+    }
+
     /** Returns a client that makes the dead-letter topic refuse letters from time to time. */
     RawClient deadLetterBlocker(ClientProcess process) {
         ScriptedClient client = new ScriptedClient(process, deadLetters);
@@ -206,7 +237,7 @@ public final class QueueLoad {
     void check(QueueLedger ledger, int deliveryLimit) {
         report(
                 ledger.queue(),
-                new DeliveryRules(ledger.queue(), deliveryLimit, clockErrorMs).violations(ledger.attempts()));
+                new DeliveryRules(ledger.queue(), deliveryLimit, misdated).violations(ledger.attempts()));
     }
 
     void report(QueueSpec queue, List<String> wrong) {

@@ -1,6 +1,5 @@
 package dev.balsa.chaos.workload;
 
-import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.common.error.ErrorReason;
@@ -10,8 +9,6 @@ import dev.balsa.proto.v1.AcknowledgeType;
 import dev.balsa.proto.v1.Acknowledgement;
 import dev.balsa.proto.v1.DeleteRecordsRequest;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
-import dev.balsa.proto.v1.PartitionWriteResult;
-import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.Queue;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.simulation.engine.Randomness;
@@ -24,18 +21,11 @@ import java.util.function.Consumer;
  * Receives records and accepts, releases, rejects, renews or abandons each. It acknowledges through any broker, late
  * and repeatedly, and sometimes deletes the records that it holds.
  */
-final class RawQueueWorker extends RawClient {
+final class RawQueueWorker extends RawQueueConsumer {
     private static final int MAX_TRIES = 4;
 
-    private final QueueLoad load;
-    private final QueueLedger ledger;
-    private final QueueSpec queue;
-
     RawQueueWorker(ClientProcess process, QueueLoad load, QueueLedger ledger) {
-        super(process, load.jobs);
-        this.load = load;
-        this.ledger = ledger;
-        this.queue = ledger.queue();
+        super(process, load, ledger);
     }
 
     @Override
@@ -134,23 +124,7 @@ final class RawQueueWorker extends RawClient {
     }
 
     private void finish(List<QueueAttempt> attempts) {
-        WorkloadContext results = load.results;
-        if (results == null || attempts.isEmpty()) {
-            decide(attempts);
-            return;
-        }
-        call(
-                ProduceServiceGrpc.getProduceMethod(),
-                RawProduce.request(results.partition(0), AckLevel.ALL, new long[] {0}),
-                response -> {
-                    PartitionWriteResult result = response.getResults(0);
-                    if (!result.hasError()) {
-                        attempts.forEach(attempt ->
-                                attempt.onResultWritten(result.getAppended().getBaseOffset()));
-                        decide(attempts);
-                    }
-                },
-                _ -> {});
+        writeResult(attempts, () -> decide(attempts));
     }
 
     private void decide(List<QueueAttempt> attempts) {
@@ -249,9 +223,5 @@ final class RawQueueWorker extends RawClient {
                     then.accept(unanswered);
                 },
                 _ -> then.accept(attempts));
-    }
-
-    private void report(String violation) {
-        load.report(queue, List.of(violation));
     }
 }

@@ -66,6 +66,33 @@ class QueueRulesTest {
     }
 
     @Test
+    void onlyAFailoverDuringADelayExcusesIt() {
+        var misdated = List.of(new DeliveryRules.Period(0, 50), new DeliveryRules.Period(250, 300));
+        var rules = new DeliveryRules(QUEUE, QueueLoad.DELIVERY_LIMIT, misdated);
+        assertEquals("short delay", rules(rules.violations(List.of(ended(RELEASE), delivered(0, 2, 200)))));
+        assertEquals("", rules(rules.violations(List.of(ended(RELEASE), delivered(0, 2, 260)))));
+    }
+
+    @Test
+    void closingASessionEndsItsLocks() {
+        QueueAttempt first = delivered(0, 1, 0);
+        first.mayUnlockFrom(500);
+        assertBreaks("two locks", first, delivered(0, 2, 400));
+        assertBreaks("", first, delivered(0, 2, 500));
+    }
+
+    @Test
+    void restoreExceedsTheLimitOnlyForAnInterruptedDelivery() {
+        QueueAttempt last = delivered(0, QueueLoad.DELIVERY_LIMIT, 0);
+        last.onDecided(Acknowledgement.newBuilder().setType(RELEASE), 100);
+        last.onConfirmed(110);
+        QueueAttempt extra = delivered(0, QueueLoad.DELIVERY_LIMIT + 1, 9_000);
+        assertEquals("", rules(drained().violationsOfRestore(List.of(last), List.of(extra), 50, 0)));
+        assertEquals("finished record", rules(drained().violationsOfRestore(List.of(last), List.of(extra), 500, 0)));
+        assertEquals("delivery count", rules(drained().violationsOfRestore(List.of(), List.of(last, extra), 50, 0)));
+    }
+
+    @Test
     void keyHasOneHolder() {
         assertBreaks("key order", ended(ACCEPT), delivered(1, 1, 50));
         assertBreaks("", ended(ACCEPT), delivered(1, 1, 100));
@@ -132,7 +159,9 @@ class QueueRulesTest {
     }
 
     private static void assertBreaks(String rules, QueueAttempt... attempts) {
-        assertEquals(rules, rules(new DeliveryRules(QUEUE, QueueLoad.DELIVERY_LIMIT, 0).violations(List.of(attempts))));
+        assertEquals(
+                rules,
+                rules(new DeliveryRules(QUEUE, QueueLoad.DELIVERY_LIMIT, List.of()).violations(List.of(attempts))));
     }
 
     private static String rules(List<String> violations) {

@@ -1,0 +1,14 @@
+package dev.balsa.chaos.workload;
+
+import dev.balsa.broker.api.Result;
+import dev.balsa.broker.api.queue.ShareFetchApi;
+import java.util.function.Consumer;
+
+/** A connection to the share sessions of one broker. Only the thread of its client may use it. */
+public interface ShareConnection {
+    /** Calls back on the client's thread, or never if the broker's process has ended. */
+    void send(ShareFetchApi.Request request, Consumer<Result<ShareFetchApi.Response>> then);
+
+    /** Cancels the last request and ends the connection's sessions, once the broker notices. */
+    void close();
+}
