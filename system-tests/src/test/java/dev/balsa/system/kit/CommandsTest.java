@@ -217,6 +217,7 @@ class CommandsTest {
     @Tag("full")
     @ParameterizedTest
     @EnumSource
+    @Timeout(600)
     void correctWorkerSurvivesTheFaultsOfQueues(Listener listener) throws Exception {
         JsonObject report = testWorker(
                 listener,
