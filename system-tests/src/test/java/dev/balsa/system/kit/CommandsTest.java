@@ -71,7 +71,7 @@ class CommandsTest {
         }
     }
 
-    /** Writes an order, and works on its queue until that is empty. Arguments: the listener, and whether it accepts early. */
+    /** Writes an order and drains its queue. Arguments: the listener, and whether it accepts early. */
     static final class Billing {
         public static void main(String[] arguments) throws Exception {
             var addresses = new TestKit.Addresses(
