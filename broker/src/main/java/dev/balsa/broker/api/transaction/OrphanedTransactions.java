@@ -146,7 +146,9 @@ public final class OrphanedTransactions {
             }
         }
         for (GroupCoordinator coordinator : groups.all()) {
-            if (coordinator.view().leads()) {
+            // A read wakes a quiescent coordinator. What its state still lacks, the next sweep finds.
+            if (coordinator.view().leads()
+                    && !coordinator.state().pending().byTransaction().isEmpty()) {
                 parts.add(coordinator
                         .read("", clock.nanos() + READ_TIMEOUT_NANOS)
                         .thenApply(read -> read.state().pending().byTransaction().keySet().stream()
