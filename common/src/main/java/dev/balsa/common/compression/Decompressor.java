@@ -33,10 +33,15 @@ public final class Decompressor implements PayloadDecompressor {
     @Override
     public ByteBuffer decompress(CompressionType type, ByteBuffer payload, int maxPayloadBytes)
             throws InvalidBatchException {
+        return decompress(type, payload, maxPayloadBytes, MIN_BUFFER_BYTES + (long) LIKELY_RATIO * payload.remaining());
+    }
+
+    private static ByteBuffer decompress(CompressionType type, ByteBuffer payload, int maxPayloadBytes, long capacity)
+            throws InvalidBatchException {
         // One spare byte lets the stream report its end, or that it exceeds the limit.
         long maxCapacity = maxPayloadBytes + 1L;
         byte[] out =
-                new byte[(int) Math.min(maxCapacity, MIN_BUFFER_BYTES + (long) LIKELY_RATIO * payload.remaining())];
+                new byte[(int) Math.min(maxCapacity, capacity)];
         try (PayloadStream stream = open(type, payload, maxPayloadBytes)) {
             int sizeBytes = 0;
             for (int read = 0; read >= 0; read = stream.read(out, sizeBytes, out.length - sizeBytes)) {
@@ -47,6 +52,23 @@ public final class Decompressor implements PayloadDecompressor {
             }
             return ByteBuffer.wrap(out, 0, sizeBytes);
         }
+    }
+
+    /** Returns the decompressed size of a batch's payload in bytes, without keeping it. */
+    public int measure(RecordBatch batch) throws InvalidBatchException {
+        byte[] window = new byte[WINDOW_BYTES];
+        try (PayloadStream stream = open(batch.compressionType(), batch.payload(), RecordBatch.MAX_PAYLOAD_BYTES)) {
+            int sizeBytes = 0;
+            for (int read = 0; read >= 0; read = stream.read(window, 0, window.length)) {
+                sizeBytes += read;
+            }
+            return sizeBytes;
+        }
+    }
+
+    /** Decompresses a payload of the {@linkplain #measure measured} size with one allocation. */
+    public ByteBuffer decompressMeasured(RecordBatch batch, int sizeBytes) throws InvalidBatchException {
+        return decompress(batch.compressionType(), batch.payload(), sizeBytes, Long.MAX_VALUE);
     }
 
     /**

@@ -60,7 +60,12 @@ public final class IndexedBatch {
 
     /** The heap in addition to the original batch. */
     public long heapBytes() {
-        return 16L * positions.length + (batch.isCompressed() ? records.capacity() : 0);
+        return heapBytes(batch, batch.isCompressed() ? records.capacity() : 0);
+    }
+
+    /** Predicts {@link #heapBytes()}, given the decompressed size or 0 for an uncompressed batch. */
+    public static long heapBytes(RecordBatch batch, int decompressedBytes) {
+        return 16 * (batch.recordCount() + 1L) + decompressedBytes;
     }
 
     /** Copies records to an uncompressed batch with the offset range, timestamps and producer of the original. */

@@ -1,6 +1,7 @@
 package dev.balsa.broker.partition.queue;
 
 import dev.balsa.broker.error.Failure;
+import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.fetch.ReadOutcome;
 import dev.balsa.broker.partition.fetch.ReadRequest;
@@ -86,19 +87,23 @@ final class BatchCache {
             return end;
         }
 
-        private long heapBytes() {
-            return SPAN_BYTES + (batch == null ? 0 : batch.sizeBytes()) + (index == null ? 0 : index.heapBytes());
+        private long batchBytes() {
+            return SPAN_BYTES + (batch == null ? 0 : batch.sizeBytes());
         }
     }
 
     private final QueueHost host;
     private final QueueClock clock;
-    private final QueueMemory.Budget budget;
+    private final QueueMemory memory;
     private final Isolation isolation;
     private final Runnable wake;
     private final NavigableMap<Long, Span> spans = new TreeMap<>();
     private long sizeBytes;
+    private long largeBytes;
     private long readEndOffset;
+    /** The size of the last read if it found no memory, so that it is not repeated in vain; otherwise 0. */
+    private long refusedBytes;
+
     private int readsInRound;
     private boolean isBusy;
     private boolean isClosed;
@@ -106,6 +111,7 @@ final class BatchCache {
     private @Nullable Failure failure;
     private long failedOffset;
     private int failures;
+    private boolean hasDecodingFailed;
     private boolean hasNewProblem;
     private long retryNanos;
     private long sweepNanos;
@@ -115,7 +121,7 @@ final class BatchCache {
     BatchCache(QueueHost host, QueueClock clock, Isolation isolation, Runnable wake) {
         this.host = host;
         this.clock = clock;
-        this.budget = host.shared().memory().records;
+        this.memory = host.shared().memory();
         this.isolation = isolation;
         this.wake = wake;
     }
@@ -129,7 +135,8 @@ final class BatchCache {
     void endRound() {
         if (!spans.isEmpty() && clock.nanos() >= sweepNanos) {
             sweepNanos = clock.inMs(SWEEP_MS);
-            if (++idleSweeps > MAX_IDLE_SWEEPS || (budget.isExhausted() && !isBusy)) {
+            boolean isShort = memory.records.isExhausted() || (largeBytes > 0 && memory.largeRecords.isExhausted());
+            if (++idleSweeps > MAX_IDLE_SWEEPS || (isShort && !isBusy)) {
                 clear();
             }
         }
@@ -206,7 +213,8 @@ final class BatchCache {
             wake.run();
             return;
         }
-        if (!makeRoom(offset, 0)) {
+        evict(offset, 0);
+        if (!makeRoom(offset, refusedBytes)) {
             return;
         }
         int maxBytes = offset >= readEndOffset ? READ_AHEAD_BYTES : REREAD_BYTES;
@@ -223,22 +231,27 @@ final class BatchCache {
 
     private void setBusy(boolean busy) {
         isBusy = busy;
-        budget.add(busy ? READ_AHEAD_BYTES : -READ_AHEAD_BYTES);
+        memory.addRecords(busy ? READ_AHEAD_BYTES : -READ_AHEAD_BYTES);
     }
 
-    /** Evicts the batches after an offset and then those before it. Returns whether the budget has room. */
-    private boolean makeRoom(long offset, int keptSpans) {
+    /** Evicts the batches after an offset and then those before it. */
+    private void evict(long offset, int keptSpans) {
         // A queue keeps no more than it leaves to the others.
-        while (spans.size() > keptSpans && sizeBytes > Math.min(MAX_BYTES, budget.freeBytes())) {
+        while (spans.size() > keptSpans && sizeBytes > Math.min(MAX_BYTES, memory.records.freeBytes())) {
             remove((spans.lastKey() > offset ? spans.lastEntry() : spans.firstEntry()).getValue());
         }
-        if (spans.isEmpty() && budget.isExhausted()) {
-            fail(
-                    offset,
-                    Failure.of(
-                                    ErrorReason.THROTTLED,
-                                    "this broker's memory for the records of queues is in use; try again, or give it a larger heap")
-                            .withRetryAfterMs(RETRY_MS));
+    }
+
+    /** Returns whether the budget admits a read of this size, and fails the read if not. */
+    private boolean makeRoom(long offset, long bytes) {
+        QueueMemory.Budget budget = memory.forRecords(bytes);
+        if (budget.isExhausted()) {
+            clear();
+        }
+        refusedBytes = 0;
+        if (budget.isExhausted()) {
+            refusedBytes = bytes;
+            fail(offset, QueueMemory.exhausted());
             return false;
         }
         return true;
@@ -258,6 +271,9 @@ final class BatchCache {
                 }));
                 return;
             }
+            if (found.sizeBytes() > READ_AHEAD_BYTES && !makeRoom(offset, found.sizeBytes())) {
+                return;
+            }
             long position = offset;
             for (ByteBuffer bytes : found.batches()) {
                 RecordBatch batch = RecordBatch.of(ByteBuffer.allocate(bytes.remaining())
@@ -270,7 +286,10 @@ final class BatchCache {
             add(new Span(position, found.nextOffset(), null));
             readEndOffset = Math.max(readEndOffset, found.nextOffset());
             retryNanos = found.nextOffset() > offset ? 0 : clock.inMs(RETRY_MS);
-            succeed();
+            sweepNanos = clock.inMs(SWEEP_MS);
+            if (!hasDecodingFailed || offset != failedOffset) {
+                succeed();
+            }
         } catch (InvalidBatchException e) {
             fail(offset, undecodable(e));
         }
@@ -278,57 +297,76 @@ final class BatchCache {
 
     private void index(Span span, long offset) {
         if (!span.batch().isCompressed() && span.batch().sizeBytes() <= MAX_INLINE_BYTES) {
-            decode(List.of(span), offset).run();
-        } else if (mayStart() && makeRoom(offset, 1)) {
+            try {
+                install(span, new IndexedBatch(span.batch(), new Decompressor()));
+            } catch (InvalidBatchException | RuntimeException e) {
+                failDecoding(offset, e);
+            }
+        } else if (mayStart()) {
+            evict(offset, 1);
             List<Span> next = spans.tailMap(span.firstOffset).values().stream()
                     .limit(256)
                     .filter(other -> other.batch != null && other.index == null)
                     .toList();
-            setBusy(true);
+            BatchDecoder decoder = new BatchDecoder(memory, sizeBytes);
+            isBusy = true;
             try {
                 host.decoders().execute(() -> {
-                    Runnable install = decode(next, offset);
+                    Runnable result = decode(decoder, next, offset);
                     host.group().execute(() -> {
-                        setBusy(false);
-                        succeed();
-                        install.run();
+                        isBusy = false;
+                        result.run();
+                        decoder.release();
                         wake.run();
                     });
                 });
             } catch (RejectedExecutionException e) {
-                setBusy(false);
+                isBusy = false;
                 retryNanos = clock.inMs(RETRY_MS);
             }
         }
     }
 
     /** Indexes the first few spans on any thread, and returns the step that stores the result on the event loop. */
-    private Runnable decode(List<Span> next, long offset) {
+    private Runnable decode(BatchDecoder decoder, List<Span> next, long offset) {
         List<IndexedBatch> indexes = new ArrayList<>();
         try {
             for (long bytes = 0;
                     bytes < READ_AHEAD_BYTES && indexes.size() < next.size();
                     bytes += indexes.getLast().heapBytes()) {
-                indexes.add(new IndexedBatch(next.get(indexes.size()).batch(), new Decompressor()));
+                indexes.add(decoder.decode(next.get(indexes.size()).batch()));
             }
-        } catch (InvalidBatchException | RuntimeException e) {
+        } catch (InvalidBatchException | FailureException | RuntimeException e) {
             // A later batch fails again when it is needed.
             if (indexes.isEmpty()) {
-                return () -> {
-                    failures = LASTING_FAILURES;
-                    fail(offset, undecodable(e));
-                };
+                return () -> failDecoding(offset, e);
             }
         }
         return () -> {
+            succeed();
             for (int i = 0; i < indexes.size(); i++) {
-                Span span = next.get(i);
-                if (span.index == null && span.equals(spans.get(span.firstOffset))) {
-                    span.index = indexes.get(i);
-                    charge(span.index.heapBytes());
-                }
+                install(next.get(i), indexes.get(i));
             }
         };
+    }
+
+    private void install(Span span, IndexedBatch index) {
+        if (span.index == null && span.equals(spans.get(span.firstOffset))) {
+            span.index = index;
+            charge(index.heapBytes());
+        }
+    }
+
+    private void failDecoding(long offset, Exception cause) {
+        hasDecodingFailed = true;
+        if (cause instanceof FailureException refused) {
+            // Queues that kept their compressed batches would wait for each other.
+            clear();
+            fail(offset, refused.failure());
+        } else {
+            failures = LASTING_FAILURES;
+            fail(offset, undecodable(cause));
+        }
     }
 
     private Failure undecodable(Exception cause) {
@@ -341,6 +379,7 @@ final class BatchCache {
     private void succeed() {
         failure = null;
         failures = 0;
+        hasDecodingFailed = false;
         sweepNanos = clock.inMs(SWEEP_MS);
     }
 
@@ -357,8 +396,11 @@ final class BatchCache {
     private void add(Span span) {
         Span known = spans.get(span.firstOffset);
         if (span.endOffset > (known == null ? span.firstOffset : known.endOffset)) {
+            if (known != null) {
+                remove(known);
+            }
             spans.put(span.firstOffset, span);
-            charge(span.heapBytes() - (known == null ? 0 : known.heapBytes()));
+            charge(span.batchBytes());
         }
     }
 
@@ -379,17 +421,20 @@ final class BatchCache {
 
     private void remove(Span span) {
         spans.remove(span.firstOffset);
-        charge(-span.heapBytes());
+        charge(-span.batchBytes());
+        if (span.index != null) {
+            charge(-span.index.heapBytes());
+        }
     }
 
     private void charge(long bytes) {
         sizeBytes += bytes;
-        budget.add(bytes);
+        largeBytes += Math.abs(bytes) > QueueMemory.MAX_REGULAR_BYTES ? bytes : 0;
+        memory.addRecords(bytes);
     }
 
     private void clear() {
-        spans.clear();
-        charge(-sizeBytes);
+        List.copyOf(spans.values()).forEach(this::remove);
     }
 
     void close() {

@@ -158,9 +158,9 @@ final class DeadLetterPath {
         working.schedule(range, QueueClock.NEVER);
         inFlight++;
         inFlightBytes += sizeBytes;
-        host.shared().memory().records.add(sizeBytes);
+        host.shared().memory().addRecords(sizeBytes);
         var _ = written.whenComplete((_, thrown) -> {
-            host.shared().memory().records.add(-sizeBytes);
+            host.shared().memory().addRecords(-sizeBytes);
             host.group()
                     .execute(() -> onResult(() -> {
                         inFlightBytes -= sizeBytes;
