@@ -40,8 +40,7 @@ public final class Decompressor implements PayloadDecompressor {
             throws InvalidBatchException {
         // One spare byte lets the stream report its end, or that it exceeds the limit.
         long maxCapacity = maxPayloadBytes + 1L;
-        byte[] out =
-                new byte[(int) Math.min(maxCapacity, capacity)];
+        byte[] out = new byte[(int) Math.min(maxCapacity, capacity)];
         try (PayloadStream stream = open(type, payload, maxPayloadBytes)) {
             int sizeBytes = 0;
             for (int read = 0; read >= 0; read = stream.read(out, sizeBytes, out.length - sizeBytes)) {

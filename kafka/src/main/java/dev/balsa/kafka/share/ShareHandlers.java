@@ -6,6 +6,7 @@ import dev.balsa.broker.api.queue.ShareFetchApi;
 import dev.balsa.broker.api.queue.ShareFetchApi.Bounds;
 import dev.balsa.broker.api.queue.ShareFetchApi.Partition;
 import dev.balsa.broker.api.queue.ShareSessions;
+import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.queue.ShareAck;
 import dev.balsa.common.error.ErrorReason;
@@ -141,7 +142,8 @@ public final class ShareHandlers {
 
     private static CompletableFuture<ShareFetchApi.Response> delayErrors(
             KafkaRequest request, int maxWaitMs, CompletableFuture<ShareFetchApi.Response> served) {
-        return served.handle((response, thrown) -> response != null ? delayMs(response) : delayMs(thrown, maxWaitMs))
+        return served.handle((response, thrown) ->
+                        response != null ? delayMs(response, maxWaitMs) : delayMs(thrown, maxWaitMs))
                 .thenCompose(delayMs -> {
                     if (delayMs == 0) {
                         return served;
@@ -155,12 +157,21 @@ public final class ShareHandlers {
                 });
     }
 
-    private static long delayMs(ShareFetchApi.Response response) {
-        return response.outcomes().stream()
-                                .allMatch(outcome -> outcome.acquired().isEmpty())
-                        && response.outcomes().stream().anyMatch(outcome -> outcome.fetchFailure() != null)
-                ? ERROR_DELAY_MS
-                : 0;
+    static long delayMs(ShareFetchApi.Response response, int maxWaitMs) {
+        long delayMs = 0;
+        for (ShareFetchApi.Outcome outcome : response.outcomes()) {
+            if (!outcome.acquired().isEmpty()) {
+                return 0;
+            }
+            Failure failure = outcome.fetchFailure();
+            if (failure != null) {
+                // The Java consumer buffers each of these, and throws one per poll before it returns later records.
+                boolean isThrown = failure.reason() == ErrorReason.TOPIC_AUTHORIZATION_FAILED
+                        || failure.reason() == ErrorReason.OBJECT_CORRUPT;
+                delayMs = Math.clamp(isThrown ? maxWaitMs : delayMs, ERROR_DELAY_MS, REJECTION_DELAY_MS);
+            }
+        }
+        return delayMs;
     }
 
     private static long delayMs(@Nullable Throwable thrown, int maxWaitMs) {

@@ -88,7 +88,7 @@ final class BatchCache {
         }
 
         private long batchBytes() {
-            return SPAN_BYTES + (batch == null ? 0 : batch.sizeBytes());
+            return SPAN_BYTES + (batch == null ? 0L : batch.sizeBytes());
         }
     }
 

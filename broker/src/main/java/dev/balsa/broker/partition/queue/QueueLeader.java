@@ -77,7 +77,9 @@ final class QueueLeader {
     }
 
     CompletableFuture<QueueStats> describe(QueuePolicy policy) {
-        return reporter.describe(policy, queues.get(policy.queueId()));
+        LedQueue queue = queues.get(policy.queueId());
+        String problem = queue == null ? "" : queue.problem();
+        return reporter.describe(policy, queue, diskFull == null ? problem : diskFull.message());
     }
 
     void onMetadataChanged() {

@@ -32,7 +32,7 @@ final class QueueReporter {
     }
 
     /** Counts deleted records as expired even before a round has finished them. Never fails. */
-    CompletableFuture<QueueStats> describe(QueuePolicy policy, @Nullable LedQueue queue) {
+    CompletableFuture<QueueStats> describe(QueuePolicy policy, @Nullable LedQueue queue, String problem) {
         QueueState state = Objects.requireNonNullElseGet(
                 host.committed().get().find(policy.queueId()),
                 () -> new QueueState(Math.min(policy.startOffset(), host.reads().highWatermark())));
@@ -71,7 +71,7 @@ final class QueueReporter {
                 state.total(RecordOutcome.EXPIRED) + state.total(RecordOutcome.LOST) + deleted,
                 state.redelivered(),
                 state.total(RecordOutcome.LOST),
-                queue == null ? "" : queue.problem());
+                problem);
         return backlog == 0
                 ? CompletableFuture.completedFuture(stats)
                 : ageMs(policy.queueId(), oldestOffset).thenApply(stats::withOldestAgeMs);

@@ -426,8 +426,10 @@ class QueueLeaderTest {
         assertEquals(ErrorReason.DISK_FULL, queue.failure(queue.start("", 1)).reason());
         assertEquals(ErrorReason.DISK_FULL, queue.failure(queue.start("", 1)).reason());
         assertEquals(0, queue.stats().locked());
+        assertTrue(queue.stats().problem().contains("too full"));
         replica.group.rejectProposals(null);
         queue.advanceMs(1_000);
+        assertEquals("", queue.stats().problem());
         assertEquals(1, queue.receive(1).getFirst().count());
     }
 

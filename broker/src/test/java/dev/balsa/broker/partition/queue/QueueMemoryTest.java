@@ -59,7 +59,8 @@ class QueueMemoryTest {
         memory.records.add(memory.records.freeBytes() - MIB);
         memory.largeRecords.add(memory.largeRecords.freeBytes() - MIB);
         queue.configure(LongStream.range(0, 8)
-                .mapToObj(id -> Copy.of(UNORDERED).with(QueuePolicy::queueId, id).build())
+                .mapToObj(
+                        id -> Copy.of(UNORDERED).with(QueuePolicy::queueId, id).build())
                 .toArray(QueuePolicy[]::new));
         produce(type, sizeMib);
         List<QueuePolicy> waiting = new ArrayList<>(queue.replica.queues);
