@@ -121,21 +121,25 @@ public final class Nemesis implements AutoCloseable {
         List<Future<Boolean>> running = new ArrayList<>();
         BooleanSupplier isAborted = () -> shouldStop.getAsBoolean() || failed(running);
         BooleanSupplier isIdle = () -> running.stream().allMatch(Future::isDone);
+        boolean hasCorruptedDisk = false;
         for (PlannedFault planned : plan.underLoad()) {
             FaultKind kind = planned.fault().kind();
+            // Other faults can delay a repair beyond the plan's allowance, and no quorum survives two lost disks.
+            boolean awaitsHealth = kind.awaitsHealth() || (kind.corruptsDisk() && hasCorruptedDisk);
+            hasCorruptedDisk |= kind.corruptsDisk();
             long dueNanos = startNanos + TimeUnit.MILLISECONDS.toNanos(planned.atMs());
             await(() -> System.nanoTime() - dueNanos >= 0 && (!kind.isExclusive() || isIdle.getAsBoolean()), isAborted);
             if (isAborted.getAsBoolean()) {
                 break;
             }
-            if (kind.awaitsHealth()) {
+            if (awaitsHealth) {
                 operator().health().awaitHealthy(false);
             }
             running.add(executor.submit(() -> runFault(planned)));
             if (kind.isExclusive()) {
                 await(isIdle, isAborted);
             }
-            if (kind.awaitsHealth()) {
+            if (awaitsHealth) {
                 // The plan's clock stops while a fault waits for a healthy cluster or runs alone.
                 startNanos += System.nanoTime() - dueNanos;
             }
