@@ -433,7 +433,7 @@ final class BatchCache {
         memory.addRecords(bytes);
     }
 
-    private void clear() {
+    void clear() {
         List.copyOf(spans.values()).forEach(this::remove);
     }
 

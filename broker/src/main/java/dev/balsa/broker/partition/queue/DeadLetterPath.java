@@ -206,6 +206,10 @@ final class DeadLetterPath {
         return failing.isEmpty() ? "" : lastError;
     }
 
+    void freeBatches() {
+        cache.clear();
+    }
+
     void close() {
         cache.close();
     }

@@ -283,8 +283,15 @@ final class LedQueue {
         chargedBytes = bytes;
     }
 
+    /** No round runs until there is space, and the queues of other partitions need the memory meanwhile. */
+    void onDiskFull(Failure failure) {
+        failCalls(failure);
+        selector.cache().clear();
+        deadLetters.freeBatches();
+    }
+
     /** Fails the calls that no round has taken. */
-    void failCalls(Failure failure) {
+    private void failCalls(Failure failure) {
         while (!calls.isEmpty()) {
             calls.remove().done().completeExceptionally(failure.toException());
         }

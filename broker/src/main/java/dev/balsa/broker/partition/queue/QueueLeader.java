@@ -213,7 +213,7 @@ final class QueueLeader {
                     .withRetryAfterMs(SLOW_RETRY_MS);
             diskFull = failure;
             round.fail(failure.withOutcomeUnknown());
-            queues.values().forEach(queue -> queue.failCalls(failure));
+            queues.values().forEach(queue -> queue.onDiskFull(failure));
         }
     }
 

@@ -427,6 +427,7 @@ class QueueLeaderTest {
         assertEquals(ErrorReason.DISK_FULL, queue.failure(queue.start("", 1)).reason());
         assertEquals(0, queue.stats().locked());
         assertTrue(queue.stats().problem().contains("too full"));
+        assertEquals(replica.queueMemory.maxStateBytes(), replica.queueMemory.records.freeBytes());
         replica.group.rejectProposals(null);
         queue.advanceMs(1_000);
         assertEquals("", queue.stats().problem());
