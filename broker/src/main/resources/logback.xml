@@ -24,8 +24,9 @@
   <!-- Independent of BALSA_LOG_LEVEL. -->
   <logger name="balsa.audit" level="INFO"/>
 
-  <!-- The clients of the kafka chaos workload would log every fault, so `balsa chaos` turns this off. -->
+  <!-- The clients of the kafka and queues workloads would log every fault, so `balsa chaos` turns them off. -->
   <logger name="org.apache.kafka" level="${BALSA_KAFKA_CLIENT_LOG_LEVEL:-ERROR}"/>
+  <logger name="dev.balsa.client.queue" level="${BALSA_QUEUE_WORKER_LOG_LEVEL:-INHERITED}"/>
 
   <root level="${BALSA_LOG_LEVEL:-info}">
     <appender-ref ref="lines"/>
