@@ -52,6 +52,7 @@ final class CommandEvaluator {
     private final Supplier<UUID> topicIds;
     private final List<Integer> initialControllers;
     private final ReassignmentControl reassignments;
+    private final MoveScheduler moves = new MoveScheduler();
 
     /** @param initialControllers ids of nodes that count as brokers until they register as controller-only */
     CommandEvaluator(
@@ -140,12 +141,14 @@ final class CommandEvaluator {
                                 .map(MetadataRecord.class::cast)
                                 .toList(),
                         new CommandResult.ClusterChanged());
-            case ControllerCommand.ChangeMembership change ->
-                MembershipControl.decide(image, change, initialControllers, live);
+            case ControllerCommand.ChangeMembership change -> {
+                if (change.request() instanceof MembershipRequest.Rebalance && !change.validateOnly()) {
+                    moves.planAgain();
+                }
+                yield MembershipControl.decide(image, change, initialControllers, live);
+            }
             case ControllerCommand.AdvanceMoves advance ->
-                new CommandDecision(
-                        MoveScheduler.advance(image, live, advance.metadataMembers()),
-                        new CommandResult.ClusterChanged());
+                new CommandDecision(moves.advance(image, live, advance), new CommandResult.ClusterChanged());
         };
     }
 

@@ -166,7 +166,7 @@ public sealed interface ControllerCommand {
      *
      * @param metadataMembers ids of the brokers that are in the configuration of the metadata group
      */
-    record AdvanceMoves(Set<Integer> metadataMembers) implements ControllerCommand {}
+    record AdvanceMoves(Set<Integer> metadataMembers, long term) implements ControllerCommand {}
 
     /** Computes the next state from the metadata after all earlier commands. Runs on the event loop. */
     @FunctionalInterface

@@ -140,7 +140,8 @@ public final class MetadataGroup implements Controller {
         Set<Integer> members = Stream.concat(configuration.voters().stream(), configuration.learners().stream())
                 .map(ReplicaId::brokerId)
                 .collect(Collectors.toSet());
-        advancing = submit(new ControllerCommand.AdvanceMoves(members), nowNanos + 10 * ADVANCE_INTERVAL_NANOS);
+        advancing = submit(
+                new ControllerCommand.AdvanceMoves(members, leadingTerm()), nowNanos + 10 * ADVANCE_INTERVAL_NANOS);
     }
 
     /** Measures the limits that the controller enforces. A rejection counts on the node that was active controller. */

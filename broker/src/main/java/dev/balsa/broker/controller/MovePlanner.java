@@ -36,9 +36,9 @@ final class MovePlanner {
     private int allowance;
     private boolean isCutShort;
 
-    private MovePlanner(MetadataImage image, IntPredicate alive, int maxNewMoves) {
+    private MovePlanner(MetadataImage image, ClusterMembership goals, IntPredicate alive, int maxNewMoves) {
         this.image = image;
-        this.goals = image.membership();
+        this.goals = goals;
         this.alive = alive;
         this.racks = new Racks(image);
         this.hosts = hosts(image).stream().filter(alive::test).toList();
@@ -50,8 +50,9 @@ final class MovePlanner {
      * @param maxNewMoves limits the partitions that begin to copy data
      * @return the new target of each partition that changes, in the order planned
      */
-    static Map<RaftGroupId, List<Integer>> plan(MetadataImage image, IntPredicate alive, int maxNewMoves) {
-        return image.membership().movesReplicas() ? new MovePlanner(image, alive, maxNewMoves).plan() : Map.of();
+    static Map<RaftGroupId, List<Integer>> plan(
+            MetadataImage image, ClusterMembership goals, IntPredicate alive, int maxNewMoves) {
+        return goals.movesReplicas() ? new MovePlanner(image, goals, alive, maxNewMoves).plan() : Map.of();
     }
 
     /** Returns the ids of the brokers that may hold replicas in the long run, alive or not. */

@@ -14,7 +14,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.IntPredicate;
@@ -22,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts planned moves a few at a time, and retires the goals that have been reached. Keeps no state, so a new
- * controller simply continues.
+ * Starts planned moves a few at a time, and retires the goals that have been reached. Stores no progress, so a new
+ * controller simply continues. Not thread-safe.
  */
 final class MoveScheduler {
 
@@ -33,10 +32,19 @@ final class MoveScheduler {
     /** Changes of the preferred leader copy nothing, so only the size of a log entry limits them. */
     private static final int MAX_RECORDS = 1_000;
 
-    private MoveScheduler() {}
+    private record Conditions(long term, ClusterMembership goals, List<Integer> hosts) {}
 
-    /** @param metadataMembers ids of the brokers in the configuration of the metadata group */
-    static List<MetadataRecord> advance(MetadataImage image, LiveBrokers live, Set<Integer> metadataMembers) {
+    /**
+     * Set once a rebalance has started its last move. Every created or deleted topic shifts the balance, so a rebalance
+     * that went on planning might never end.
+     */
+    private @Nullable Conditions fullyPlanned;
+
+    void planAgain() {
+        fullyPlanned = null;
+    }
+
+    List<MetadataRecord> advance(MetadataImage image, LiveBrokers live, ControllerCommand.AdvanceMoves command) {
         if (live.isInGracePeriod()) {
             // Dead brokers still count as alive.
             return List.of();
@@ -46,18 +54,25 @@ final class MoveScheduler {
                 - (int) moving.stream()
                         .filter(one -> canProgress(one.partition(), live))
                         .count();
-        Map<RaftGroupId, List<Integer>> plan = free > 0 ? MovePlanner.plan(image, live::isAlive, free) : Map.of();
+        ClusterMembership goals = image.membership();
+        Conditions conditions = new Conditions(command.term(), goals, MovePlanner.hosts(image));
+        ClusterMembership unplanned = conditions.equals(fullyPlanned) ? goals.withRebalancing(false) : goals;
+        Map<RaftGroupId, List<Integer>> plan =
+                free > 0 ? MovePlanner.plan(image, unplanned, live::isAlive, free) : Map.of();
         if (!plan.isEmpty()) {
             return plan.entrySet().stream()
                     .limit(MAX_RECORDS)
                     .<MetadataRecord>map(move -> new MetadataRecord.ReassignmentStarted(move.getKey(), move.getValue()))
                     .toList();
         }
+        boolean areAllAlive = conditions.hosts().stream().allMatch(live::isAlive);
+        if (free > 0 && areAllAlive) {
+            fullyPlanned = conditions;
+        }
         List<MetadataRecord> records = new ArrayList<>();
-        ClusterMembership goals = image.membership();
         for (BrokerRegistration broker : image.brokers().values()) {
             if (goals.isDecommissioning(broker.id())
-                    && !metadataMembers.contains(broker.id())
+                    && !command.metadataMembers().contains(broker.id())
                     && !holdsReplicas(image, broker.id())) {
                 goals = goals.withDecommissioned(broker.replicaId());
                 records.add(new MetadataRecord.BrokerUnregistered(broker.id()));
@@ -66,7 +81,7 @@ final class MoveScheduler {
         Map<UUID, Integer> resizing = new TreeMap<>(goals.resizing());
         resizing.entrySet().removeIf(topic -> hasSize(image.topic(topic.getKey()), topic.getValue()));
         goals = goals.withResizing(resizing);
-        if (moving.isEmpty() && MovePlanner.hosts(image).stream().allMatch(live::isAlive)) {
+        if (moving.isEmpty() && areAllAlive) {
             goals = goals.withRebalancing(false);
         }
         if (moving.isEmpty() && !goals.movesReplicas()) {
@@ -84,7 +99,7 @@ final class MoveScheduler {
         moving(image)
                 .forEach(one ->
                         targets.put(one.partition().group(), one.partition().target()));
-        targets.putAll(MovePlanner.plan(image, alive, Integer.MAX_VALUE));
+        targets.putAll(MovePlanner.plan(image, image.membership(), alive, Integer.MAX_VALUE));
         List<PartitionMove> moves = new ArrayList<>();
         targets.forEach((group, target) -> {
             PartitionAssignment assignment = Objects.requireNonNull(image.partition(group));

@@ -124,7 +124,7 @@ class MembershipControlTest {
     }
 
     private void advance() throws FailureException {
-        execute(new ControllerCommand.AdvanceMoves(metadataMembers));
+        execute(new ControllerCommand.AdvanceMoves(metadataMembers, 1));
     }
 
     /** Completes moves in random order until all goals are reached. */
@@ -198,6 +198,30 @@ class MembershipControlTest {
         assertTrue(spread("", (brokers, id) -> brokers.getFirst().equals(id)) <= 2, assignments("")::toString);
         assertEquals(ClusterMembership.INITIAL, image.membership(), "the throttle ends with the last move");
         assertEquals(List.of(), dryRun(rebalance));
+    }
+
+    @Test
+    void changingTopicsDoNotProlongAFullyPlannedRebalance() throws FailureException {
+        addBrokers("", "", "");
+        for (int topic = 0; topic < 12; topic++) {
+            create("t" + topic, 1, 1);
+        }
+        addBrokers("");
+        request(new MembershipRequest.Rebalance(KEEP));
+        advance();
+        advance();
+        for (String topic : List.copyOf(image.topics().keySet())) {
+            if (assignments(topic).getFirst().contains(1)) {
+                execute(new ControllerCommand.DeleteTopic(topic));
+            }
+        }
+        List<List<Integer>> planned = assignments("");
+        advance();
+        assertEquals(planned, assignments(""));
+
+        request(new MembershipRequest.Rebalance(KEEP));
+        settle(new Random(1));
+        assertEquals(1, spread("", List::contains), "a new request plans again");
     }
 
     @Test
