@@ -49,6 +49,10 @@ final class SimulatedLink {
         degradations.remove(degradation);
     }
 
+    void removeDegradations() {
+        degradations.clear();
+    }
+
     /** Samples the latency of a packet sent now. */
     long latencyUs(Randomness random) {
         long us = random.between(LATENCY_MIN_US, LATENCY_MAX_US);

@@ -45,7 +45,7 @@ final class SimulatedMachine {
     /** A planned crash happens after this time at the latest, since a waiting node does not use its disk. */
     private static final long CRASH_TIMEOUT_US = 4_000_000;
 
-    private static final Path DATA = Path.of("/data");
+    static final Path DATA = Path.of("/data");
     private static final Path QUARANTINE = DATA.resolve("quarantine");
     private static final long EPOCH_MS = 1_700_000_000_000L;
     private static final long BACKGROUND_INTERVAL_US = 10_000;
@@ -78,7 +78,10 @@ final class SimulatedMachine {
     private long watchedVersion = -1;
     private int syncDelayMs;
     private int starts;
-    private final int brokers;
+
+    /** The number of initial controllers, whose ids start at 1. */
+    private final int controllers;
+
     private Misconfiguration mistake = Misconfiguration.NONE;
     private @Nullable Backup backup;
     private @Nullable FaultyStore objectStore;
@@ -99,8 +102,8 @@ final class SimulatedMachine {
     private boolean isCutPending;
     private @Nullable String fatal;
 
-    SimulatedMachine(SimulatedWorld world, SimulatedNetwork network, int id, int brokers, ExitListener exitListener) {
-        this(world, network, id, 0, brokers, exitListener);
+    SimulatedMachine(SimulatedWorld world, SimulatedNetwork network, int id, int controllers, ExitListener exitListener) {
+        this(world, network, id, 0, controllers, exitListener);
     }
 
     private SimulatedMachine(
@@ -108,10 +111,10 @@ final class SimulatedMachine {
             SimulatedNetwork network,
             int id,
             int firstHost,
-            int brokers,
+            int controllers,
             ExitListener exitListener) {
         this.firstHost = firstHost;
-        this.brokers = brokers;
+        this.controllers = controllers;
         this.world = world;
         this.network = network;
         this.id = id;
@@ -130,7 +133,7 @@ final class SimulatedMachine {
 
     /** Returns a stopped machine with this broker's id and an empty disk, configured with no address of the cluster. */
     SimulatedMachine emptyTwin() {
-        SimulatedMachine twin = new SimulatedMachine(world, network, id, Hosts.FIRST_COPY, brokers, (_, _) -> {});
+        SimulatedMachine twin = new SimulatedMachine(world, network, id, Hosts.FIRST_COPY, controllers, (_, _) -> {});
         twin.extraOptions.putAll(extraOptions);
         return twin;
     }
@@ -275,6 +278,17 @@ final class SimulatedMachine {
         return process != null;
     }
 
+    /** Returns the disk, which a kill, a power cut, a wipe or a restore replaces with another object. */
+    CrashFs disk() {
+        return disk;
+    }
+
+    /** Returns the node of the running process, or null if there is none. */
+    @Nullable
+    Node node() {
+        return process == null ? null : node;
+    }
+
     // ---- the process --------------------------------------------------------------------------------------------
 
     void start() {
@@ -289,6 +303,7 @@ final class SimulatedMachine {
         SimulatedProcess[] made = new SimulatedProcess[1];
         made[0] = new SimulatedProcess(world.queue(), host(), event -> run(made[0], event));
         process = made[0];
+        node = null;
         made[0].in(0, () -> open(made[0]));
         scheduleBackgroundWork(made[0], BACKGROUND_INTERVAL_US);
     }
@@ -316,7 +331,7 @@ final class SimulatedMachine {
         return BrokerSettings.of(new ConfigReader()
                 .overrides(mistake.options(
                         id,
-                        brokers,
+                        controllers,
                         broker -> Hosts.listener(firstHost + broker),
                         broker -> Hosts.peerListener(firstHost + broker)))
                 .overrides(Map.of(

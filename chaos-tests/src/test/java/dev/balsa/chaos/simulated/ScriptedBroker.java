@@ -1,0 +1,172 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.broker.server.Node;
+import dev.balsa.log.crash.CrashFs;
+import dev.balsa.simulation.engine.InvariantViolation;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** One machine of a {@link ScriptedCluster}: its process, disk and clock. An unexpected exit fails the test. */
+public final class ScriptedBroker {
+    private final ScriptedCluster cluster;
+    private final SimulatedMachine machine;
+    private final BlockingClient client;
+    private boolean mayExit;
+    private @Nullable String exitReason;
+
+    ScriptedBroker(ScriptedCluster cluster, SimulatedMachine machine, BlockingChannel channel) {
+        this.cluster = cluster;
+        this.machine = machine;
+        this.client = new BlockingClient(cluster, channel);
+    }
+
+    SimulatedMachine machine() {
+        return machine;
+    }
+
+    BlockingClient client() {
+        return client;
+    }
+
+    public int id() {
+        return machine.id();
+    }
+
+    // ---- the process ----
+
+    /** Sets an option for the later starts of this broker. */
+    public void option(String name, String value) {
+        machine.addOptions(Map.of(name, value));
+    }
+
+    /** Starts the process without waiting for it. */
+    public void launch() {
+        exitReason = null;
+        machine.powerOn();
+        machine.start();
+    }
+
+    public boolean isRunning() {
+        return machine.isRunning();
+    }
+
+    boolean acceptsRequests() {
+        Node node = machine.node();
+        return node != null && node.broker() != null;
+    }
+
+    /** Returns the node of the running process, for inspection only. */
+    public Node node() {
+        return Objects.requireNonNull(machine.node(), "the broker is not running");
+    }
+
+    /** Returns the broker's own metadata; empty while it is not running. */
+    public MetadataImage image() {
+        return machine.image();
+    }
+
+    /** Pauses the process as SIGSTOP does. */
+    public void freeze() {
+        machine.freeze();
+    }
+
+    public void thaw() {
+        machine.thaw();
+    }
+
+    /** Cuts the power during one of the next disk operations, and waits for that. Unsynced data may be lost. */
+    public void cutPower() {
+        machine.cutPower();
+        cluster.await("broker " + id() + " has lost power", () -> !isRunning());
+    }
+
+    /** Runs the step, during or after which the broker must exit by itself. Returns the reason that it gives. */
+    public String exitsAfter(Runnable step) {
+        mayExit = true;
+        step.run();
+        cluster.await("broker " + id() + " exits", () -> exitReason != null);
+        mayExit = false;
+        return Objects.requireNonNull(exitReason);
+    }
+
+    void onExit(String reason) {
+        if (!mayExit) {
+            throw new InvariantViolation("unexpected-exit", "Broker " + id() + " exited: " + reason);
+        }
+        exitReason = reason;
+    }
+
+    /** Sets how far the wall clock is ahead, at once and for later starts. Negative if it is behind. */
+    public void setClockError(Duration error) {
+        machine.setClockError(error.toMillis());
+    }
+
+    // ---- the disk ----
+
+    /** Returns the disk, to inspect it or to inject faults. Call this again after the process has ended. */
+    public CrashFs disk() {
+        return machine.disk();
+    }
+
+    /** Returns the path on {@link #disk} of a file in the data directory, such as {@code topics/orders-0}. */
+    public Path path(String relative) {
+        return SimulatedMachine.DATA.resolve(relative);
+    }
+
+    public boolean hasFile(String relative) {
+        return disk().exists(path(relative));
+    }
+
+    /** Returns the names of the segment files of a partition such as {@code orders-0}; empty if it is not here. */
+    public List<String> segments(String partition) {
+        return hasFile("topics/" + partition) ? machine.segments(partition) : List.of();
+    }
+
+    /** Sets the extra latency of the journal's fsyncs that start from now on. */
+    public void delaySyncs(Duration delay) {
+        machine.slowSyncs(Math.toIntExact(delay.toMillis()));
+    }
+
+    /** Leaves so little free space that the broker rejects records, until {@link #freeDisk} or its next restart. */
+    public void fillDisk() {
+        machine.fillDisk();
+    }
+
+    public void freeDisk() {
+        machine.freeDisk();
+    }
+
+    /** Gives a stopped broker an empty disk. */
+    public void wipe() {
+        requireStopped();
+        machine.wipe();
+    }
+
+    /** Deletes the state database of a stopped broker, and keeps its logs. */
+    public void deleteState() {
+        requireStopped();
+        machine.deleteState();
+    }
+
+    /** Takes a crash-consistent copy of the disk, like a volume snapshot. */
+    public void snapshotDisk() {
+        machine.backUp();
+    }
+
+    /** Rolls the disk of a stopped broker back to the last {@link #snapshotDisk}. */
+    public void restoreDisk() {
+        requireStopped();
+        machine.restore();
+    }
+
+    private void requireStopped() {
+        if (isRunning()) {
+            throw new IllegalStateException("Broker " + id() + " is running; kill it first");
+        }
+    }
+}

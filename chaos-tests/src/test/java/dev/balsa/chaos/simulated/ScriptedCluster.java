@@ -1,0 +1,204 @@
+package dev.balsa.chaos.simulated;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.balsa.broker.server.BrokerLogging;
+import dev.balsa.chaos.workload.Coverage;
+import dev.balsa.simulation.engine.EventQueue;
+import dev.balsa.simulation.engine.InvariantViolation;
+import dev.balsa.simulation.engine.Trace;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * A simulated cluster that a test drives step by step: it sends requests, injects faults, advances the time and asserts.
+ *
+ * <p>The brokers run the real code on the test's thread. Simulated time passes only inside a request, {@link #advance}
+ * or a wait, so a scenario has the same result on any machine. {@code -Dseed=N} selects other latencies, election
+ * timeouts and crash points, and a scenario must pass with every seed. Not thread-safe.
+ */
+public final class ScriptedCluster {
+    private static final long MAX_EVENTS = 20_000_000;
+    private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(2);
+    private static final long MAX_POLL_INTERVAL_MS = 200;
+
+    private final SimulatedWorld world;
+    private final SimulatedNetwork network;
+    private final Bucket bucket = new Bucket(new Coverage());
+    private final List<ScriptedBroker> brokers = new ArrayList<>();
+
+    /** Configures brokers 1 to {@code size}, of which the first {@code controllers} are controllers. Starts none. */
+    public ScriptedCluster(int size, int controllers) {
+        BrokerLogging.install();
+        long seed = Long.getLong("seed", 1);
+        System.out.println("seed " + seed);
+        EventQueue queue = new EventQueue(MAX_EVENTS);
+        world = SimulatedWorld.of(seed, queue, new Trace(queue, null));
+        network = new SimulatedNetwork(world);
+        for (int id = 1; id <= size; id++) {
+            SimulatedMachine machine = new SimulatedMachine(
+                    world, network, id, controllers, (exited, reason) -> broker(exited.id()).onExit(reason));
+            brokers.add(new ScriptedBroker(this, machine, new BlockingChannel(network, machine.host())));
+        }
+        // Scenarios choose their faults by which broker leads, so a leadership must not move by itself.
+        option("auto.leader.rebalance.enable", "false");
+    }
+
+    /** Returns a healthy cluster with the default options, in which every broker is a controller. */
+    public static ScriptedCluster started(int size) {
+        return new ScriptedCluster(size, size).startAll();
+    }
+
+    /** Sets an option for all later starts of a broker. */
+    public ScriptedCluster option(String name, String value) {
+        brokers.forEach(broker -> broker.machine().addOptions(Map.of(name, value)));
+        return this;
+    }
+
+    /** Gives the brokers a shared object store at their next start. */
+    public ScriptedCluster withObjectStore() {
+        brokers.forEach(broker -> broker.machine().connect(bucket));
+        return this;
+    }
+
+    public ScriptedBroker broker(int id) {
+        return brokers.get(id - 1);
+    }
+
+    /** Returns a client that sends every request to this broker. */
+    public BlockingClient via(int id) {
+        return broker(id).client();
+    }
+
+    /** Returns the ids of the brokers that have a process, in ascending order. */
+    public List<Integer> running() {
+        return brokers.stream().filter(ScriptedBroker::isRunning).map(ScriptedBroker::id).toList();
+    }
+
+    // ---- processes ----
+
+    /** Starts all brokers, and waits until the cluster is healthy. */
+    public ScriptedCluster startAll() {
+        start(IntStream.rangeClosed(1, brokers.size()).toArray());
+        awaitHealthy();
+        return this;
+    }
+
+    /** Starts the brokers, and waits until they accept requests. That needs a controller only for an empty disk. */
+    public void start(int... ids) {
+        Arrays.stream(ids).forEach(id -> broker(id).launch());
+        for (int id : ids) {
+            await("broker " + id + " accepts requests", broker(id)::acceptsRequests);
+        }
+    }
+
+    /** Ends the brokers as SIGKILL does, all at the same instant. */
+    public void kill(int... ids) {
+        Arrays.stream(ids).forEach(id -> broker(id).machine().kill());
+    }
+
+    // ---- the network between brokers; clients always reach every broker ----
+
+    /** Drops the packets from one broker to another until {@link #heal}. The other direction still works. */
+    public void cut(int from, int to) {
+        network.cut(from, to);
+    }
+
+    /** Drops all packets between this broker and the others until {@link #heal}. */
+    public void isolate(int id) {
+        for (ScriptedBroker other : brokers) {
+            if (other.id() != id) {
+                cut(id, other.id());
+                cut(other.id(), id);
+            }
+        }
+    }
+
+    /** Delays the packets from one broker to another until {@link #heal}. */
+    public void delay(int from, int to, Duration delay) {
+        network.link(from, to).add(new SimulatedLink.Degradation(Math.toIntExact(delay.toMillis()), 0, 0, 0));
+    }
+
+    /** Ends all network partitions and delays. */
+    public void heal() {
+        for (ScriptedBroker from : brokers) {
+            for (ScriptedBroker to : brokers) {
+                SimulatedLink link = network.link(from.id(), to.id());
+                link.removeDegradations();
+                while (link.isCut()) {
+                    network.heal(from.id(), to.id());
+                }
+            }
+        }
+    }
+
+    // ---- time ----
+
+    /** Returns the simulated time since the cluster was configured. */
+    public Duration elapsed() {
+        return Duration.ofNanos(world.nowNanos());
+    }
+
+    public void advance(Duration time) {
+        new Waiter(world).advance(time.toMillis());
+    }
+
+    /** Waits until every running broker reports a cluster without problems. */
+    public void awaitHealthy() {
+        eventually(() -> running().forEach(id -> assertEquals(List.of(), via(id).health().getProblemsList())));
+    }
+
+    /** As {@link #eventually(Runnable)}, for a condition. */
+    public void await(String description, BooleanSupplier condition) {
+        eventually(() -> {
+            if (!condition.getAsBoolean()) {
+                throw new AssertionError("Waiting until " + description);
+            }
+        });
+    }
+
+    /**
+     * Advances the time until the step neither fails an assertion nor gets an error response. Use it for progress, and
+     * never for a property that must hold at once.
+     *
+     * @throws InvariantViolation after two simulated minutes, with the last failure as its cause
+     */
+    public void eventually(Runnable step) {
+        var _ = retry(() -> {
+            step.run();
+            return step;
+        });
+    }
+
+    /** As {@link #eventually(Runnable)}, and returns the result of the attempt that succeeded. */
+    public <T> T retry(Supplier<T> step) {
+        Duration deadline = elapsed().plus(WAIT_TIMEOUT);
+        for (long pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, MAX_POLL_INTERVAL_MS)) {
+            try {
+                return step.get();
+            } catch (AssertionError | StatusRuntimeException failure) {
+                if (elapsed().compareTo(deadline) >= 0) {
+                    // Not an AssertionError, which an enclosing wait would retry.
+                    throw new InvariantViolation(
+                            "liveness",
+                            "Seed %d, after %d simulated seconds: %s"
+                                    .formatted(world.seed(), WAIT_TIMEOUT.toSeconds(), failure.getMessage()),
+                            failure);
+                }
+            }
+            advance(Duration.ofMillis(pauseMs));
+        }
+    }
+
+    /** Returns a hash of all events so far, which is the same in every run of a scenario and seed. */
+    long traceHash() {
+        return world.trace().hash();
+    }
+}
