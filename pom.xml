@@ -46,8 +46,8 @@
     <balsa.test.args></balsa.test.args>
     <!-- The number of JVMs that run the test classes of a module. -->
     <balsa.test.forks>2</balsa.test.forks>
-    <!-- JUnit tags that Surefire skips; see the profiles "long" and "full". -->
-    <excludedGroups>long,full</excludedGroups>
+    <!-- JUnit tags that Surefire skips, except in the profile "full". CONTRIBUTING.md says which tests have them. -->
+    <excludedGroups>system,full</excludedGroups>
 
     <archunit.version>1.5.0</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
@@ -413,7 +413,7 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <!-- Forked, so that javac is the toolchain's and gets the exports Error Prone needs. It exits too soon to benefit from the C2 compiler. -->
+            <!-- Forked, so that javac is the toolchain's and takes JVM options. It exits too soon to benefit from the C2 compiler. -->
             <fork>true</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
@@ -426,58 +426,18 @@
               <arg>-Xdoclint/package:dev.balsa.*,-dev.balsa.proto.*</arg>
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <!-- Off: the style of comments, records that carry encoded bytes without a copy, methods that only throw. -->
-              <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-(test-)?sources/.* -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:ArrayRecordComponent:OFF -Xep:DoNotCallSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
           <executions>
             <execution>
               <id>default-testCompile</id>
               <configuration>
-                <!-- Tests get javac's lint and Error Prone's errors, but not its warnings or NullAway. -->
+                <!-- Tests have no published Javadoc. -->
                 <compilerArgs combine.self="override">
                   <arg>-Xlint:${balsa.lint}</arg>
                   <arg>-Werror</arg>
                   <arg>-J-XX:TieredStopAtLevel=1</arg>
                   <arg>-J-XX:+UseSerialGC</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:OFF</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
                 </compilerArgs>
               </configuration>
             </execution>
@@ -516,6 +476,7 @@
           </configuration>
         </plugin>
 
+        <!-- The formatter parses with the JVM that runs Maven, so its goals need JAVA_HOME to be a JDK 25. -->
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
@@ -558,22 +519,6 @@
               </rules>
             </configuration>
           </execution>
-          <execution>
-            <id>formatter-jdk</id>
-            <inherited>false</inherited>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <fail>false</fail>
-              <rules>
-                <requireJavaVersion>
-                  <version>[25,)</version>
-                  <message>The format check is skipped, because Maven runs on an older JDK. Set JAVA_HOME to a JDK 25 to include it.</message>
-                </requireJavaVersion>
-              </rules>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
       <!-- Not marked thread-safe, and .mvn/jvm.config hides that warning: the root project, built alone, fills the plugin's cache. -->
@@ -596,42 +541,106 @@
   </build>
 
   <profiles>
-    <!-- Adds the tests that are slow or need root. -->
-    <profile>
-      <id>long</id>
-      <properties>
-        <excludedGroups>full</excludedGroups>
-      </properties>
-    </profile>
-    <!-- Adds the slowest tests as well. -->
+    <!-- Adds the tests that run clusters in real time, are slow or need root. -->
     <profile>
       <id>full</id>
       <properties>
         <excludedGroups/>
       </properties>
     </profile>
-    <!-- The formatter parses with the JVM that runs Maven, so it needs that JVM to know the language level. -->
+
+    <!-- Runs tests on the classes of an earlier build, and compiles nothing. -->
     <profile>
-      <id>format-check</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
+      <id>prebuilt</id>
+      <properties>
+        <enforcer.skip>true</enforcer.skip>
+        <protobuf.skip>true</protobuf.skip>
+        <maven.resources.skip>true</maven.resources.skip>
+      </properties>
       <build>
         <plugins>
           <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>format</id>
-                <phase>process-sources</phase>
-                <goals>
-                  <goal>check</goal>
-                </goals>
-              </execution>
-            </executions>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <skipMain>true</skipMain>
+              <skip>true</skip>
+            </configuration>
           </plugin>
         </plugins>
+      </build>
+    </profile>
+
+    <!-- Compiles with Error Prone and NullAway. -->
+    <profile>
+      <id>analysis</id>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <compilerArgs combine.children="append">
+                  <arg>-XDcompilePolicy=simple</arg>
+                  <arg>--should-stop=ifError=FLOW</arg>
+                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                  <!-- Off: the style of comments, records that carry encoded bytes without a copy, methods that only throw. -->
+                  <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-(test-)?sources/.* -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:ArrayRecordComponent:OFF -Xep:DoNotCallSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                </compilerArgs>
+                <annotationProcessorPaths>
+                  <path>
+                    <groupId>com.google.errorprone</groupId>
+                    <artifactId>error_prone_core</artifactId>
+                    <version>${errorprone.version}</version>
+                  </path>
+                  <path>
+                    <groupId>com.uber.nullaway</groupId>
+                    <artifactId>nullaway</artifactId>
+                    <version>${nullaway.version}</version>
+                  </path>
+                </annotationProcessorPaths>
+              </configuration>
+              <executions>
+                <execution>
+                  <id>default-testCompile</id>
+                  <configuration>
+                    <!-- Tests get Error Prone's errors, but not its warnings or NullAway. -->
+                    <compilerArgs combine.self="override">
+                      <arg>-Xlint:${balsa.lint}</arg>
+                      <arg>-Werror</arg>
+                      <arg>-J-XX:TieredStopAtLevel=1</arg>
+                      <arg>-J-XX:+UseSerialGC</arg>
+                      <arg>-XDcompilePolicy=simple</arg>
+                      <arg>--should-stop=ifError=FLOW</arg>
+                      <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:OFF</arg>
+                      <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                      <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                      <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                      <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                      <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                      <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                      <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                      <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                      <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                    </compilerArgs>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
       </build>
     </profile>
 
@@ -677,12 +686,9 @@
       </build>
     </profile>
 
-    <!-- Inner loop: compiles and tests without Error Prone, lint and the format check. -->
+    <!-- Ignores warnings, so that those of a newer JDK cannot stop a user's build. -->
     <profile>
       <id>quick</id>
-      <properties>
-        <spotless.check.skip>true</spotless.check.skip>
-      </properties>
       <build>
         <pluginManagement>
           <plugins>
@@ -695,7 +701,6 @@
                   <arg>-J-XX:TieredStopAtLevel=1</arg>
                   <arg>-J-XX:+UseSerialGC</arg>
                 </compilerArgs>
-                <annotationProcessorPaths combine.self="override"/>
               </configuration>
               <executions>
                 <execution>

@@ -57,8 +57,8 @@ require_debian() {
   [[ ${#missing[@]} -gt 0 ]] || return 0
   [[ $EUID -eq 0 ]] || { echo "error: this step needs: sudo apt-get install ${missing[*]}" >&2; return 1; }
   echo "Installing: ${missing[*]}"
-  apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "${missing[@]}" >/dev/null
+  [[ -e $tools/apt-updated ]] || { apt-get -o Acquire::Retries=3 update -qq && touch "$tools/apt-updated"; }
+  DEBIAN_FRONTEND=noninteractive apt-get -o Acquire::Retries=3 install -y -qq "${missing[@]}" >/dev/null
 }
 
 # Takes a Debian package and its commands. Unpacks it, since installing it would start a service.
@@ -102,4 +102,14 @@ require_clients() {
   require_debian protoc:protobuf-compiler "$python_packages/grpc:python3-grpcio" \
     "$python_packages/google/protobuf:python3-protobuf" "$python_packages/pip:python3-pip" \
     "$python_packages/setuptools:python3-setuptools" "$python_packages/wheel:python3-wheel"
+}
+
+require_test_kit() {
+  require_clients
+  require_debian "$python_packages/pytest:python3-pytest" "$python_packages/confluent_kafka:python3-confluent-kafka"
+}
+
+# What the chaos harness needs for loop devices, network namespaces and its preloaded library.
+require_fault_tools() {
+  require_debian mkfs.ext4:e2fsprogs mount:mount ip:iproute2 nft:nftables nsenter:util-linux gcc:gcc curl:curl
 }

@@ -1,4 +1,5 @@
-# Runs the steps of .ci/run as parallel jobs: the short forms for each change, and the long forms once a week.
+# Runs the gate for every change. In parallel jobs, it also runs the parts of `.ci/run full` that a pull request affects,
+# and every night all of them, with new seeds.
 name: CI
 
 on:
@@ -6,7 +7,7 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    - cron: "17 3 * * 0"
+    - cron: "17 3 * * *"
   workflow_dispatch:
 
 permissions:
@@ -16,24 +17,33 @@ concurrency:
   group: ${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
-env:
-  FORM: ${{ contains(fromJSON('["schedule", "workflow_dispatch"]'), github.event_name) && 'full' || '' }}
-
 jobs:
   steps:
     runs-on: ubuntu-24.04
     outputs:
       names: ${{ steps.list.outputs.names }}
+      seed: ${{ steps.list.outputs.seed }}
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
       - id: list
-        run: echo "names=$(.ci/run ${FORM:+"$FORM"} --list | jq -Rsc 'split("\n")[:-1]')" >>"$GITHUB_OUTPUT"
+        env:
+          BASE: ${{ github.event.pull_request.base.sha }}
+        run: |
+          parts='' seed=1
+          case $GITHUB_EVENT_NAME in
+            pull_request) parts=$(.ci/run changed "$BASE" --list) ;;
+            schedule | workflow_dispatch) parts=$(.ci/run full --list) seed=$((GITHUB_RUN_NUMBER * 2000)) ;;
+          esac
+          echo "names=$(jq -nc --arg parts "$parts" '["gate"] + ($parts | split("\n"))')" >>"$GITHUB_OUTPUT"
+          echo "seed=$seed" >>"$GITHUB_OUTPUT"
 
   run:
     name: ${{ matrix.step }}
     needs: steps
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
@@ -59,9 +69,10 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: .ci/run ${FORM:+"$FORM"} "$STEP"
+      - run: .ci/run --seed "$SEED" ${PART:+"$PART"}
         env:
-          STEP: ${{ matrix.step }}
+          PART: ${{ matrix.step != 'gate' && matrix.step || '' }}
+          SEED: ${{ needs.steps.outputs.seed }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

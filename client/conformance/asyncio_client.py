@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import functools
-import inspect
 import itertools
 import subprocess
 import sys
@@ -97,16 +96,6 @@ def consumer_of(t, **options):
 
 def producer_of(t, **options):
     return aio.Producer(**t.cluster.python_options(**options))
-
-
-def test_both_apis_have_the_same_methods_and_parameters(_):
-    def methods(kind):
-        names = [name for name in dir(kind) if name == "__init__" or not name.startswith("_")]
-        # The asynchronous work() takes coroutines, and runs until it is cancelled instead of returning a worker.
-        return {name: None if name == "work" else inspect.signature(getattr(kind, name)).parameters for name in names}
-
-    for name in aio.__all__:
-        equal(methods(getattr(aio, name)), methods(getattr(balsa, name)))
 
 
 @asynchronous

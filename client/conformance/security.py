@@ -2,12 +2,13 @@
 
 import contextlib
 import socket
+import subprocess
 import threading
 from dataclasses import asdict
 from pathlib import Path
 
 from balsa import Acl, Admin
-from harness import ClientError, equal, record, until
+from harness import PATIENCE, ClientError, equal, record, until
 from suite import fails_with, only_in
 
 PASSWORD = "correct: hørse"
@@ -73,6 +74,27 @@ def test_each_credential_identifies_its_principal(t):
         equal(consumer.read(1), [str(offset)])
         consumer.commit()
         consumer.close()
+
+
+def test_kafka_client_shares_topics_and_acls(t):
+    t.topic()
+    administrator(t).set_user(t.name, "secret")
+    options = ["security.protocol=SASL_SSL", "sasl.mechanism=PLAIN", f"sasl.username={t.name}", "sasl.password=secret"]
+    options.append(f"ssl.ca.location={t.cluster.security['ca_file']}")
+
+    def kcat(*arguments, data=""):
+        command = ["kcat", "-b", f"127.0.0.1:{t.cluster.port + 300}", "-t", t.name, *(f"-X{each}" for each in options)]
+        return subprocess.run([*command, *arguments], input=data, capture_output=True, text=True, timeout=PATIENCE)
+
+    grant(t, ("READ", "TOPIC"))
+    denied = kcat("-P", data="rejected")
+    assert "Topic authorization failed" in denied.stderr, denied
+    grant(t, ("WRITE", "TOPIC"))
+    accepted = kcat("-P", data="from kcat")
+    assert accepted.returncode == 0, accepted
+    t.create("producer").write([record(t.name, "from gRPC")])
+    equal(t.reader().read(2), ["from kcat", "from gRPC"])
+    equal(kcat("-C", "-c", "2").stdout.splitlines(), ["from kcat", "from gRPC"])
 
 
 def test_transaction_needs_its_acls(t):

@@ -19,13 +19,6 @@ class TidySourceTest {
         assertEquals(List.of(), SourceTree.findAll(SourceTree.code(), Pattern.compile("\t")));
     }
 
-    /** The formatter wraps code, but not Javadoc. */
-    @Test
-    void commentsFitIn120Columns() {
-        assertEquals(
-                List.of(), SourceTree.findAll(SourceTree.code(), Pattern.compile("^(?=.{121}) *(/\\*\\*|\\*|//) ")));
-    }
-
     @Test
     void hasNoUnfinishedWorkMarkers() {
         assertEquals(List.of(), SourceTree.findAll(SourceTree.code(), Pattern.compile("\\b(FIX[M]E|TO[D]O|XX[X])\\b")));

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compacted topics on three brokers, as Kafka's client, Balsa's client and plain gRPC see them. */
-@Tag("long")
+@Tag("full")
 class CompactedTopicTest {
     @TempDir
     static Path directory;

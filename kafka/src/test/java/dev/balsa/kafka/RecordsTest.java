@@ -32,6 +32,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Large, recompressed and invalid records, and leader epochs, on two brokers whose journal files have 4 MiB. */
+@Tag("full")
 @Timeout(240)
 class RecordsTest {
     private static final long DEFAULT_HEAP_BYTES = 1L << 30;

@@ -136,7 +136,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** TLS, SASL, ACLs and quotas on two brokers, so that one of them relays admin requests. */
-@Tag("long")
+@Tag("full")
 @Timeout(240)
 class SecurityTest {
     private static final String PASSWORD = "correct horse";

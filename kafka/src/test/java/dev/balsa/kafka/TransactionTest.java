@@ -48,12 +48,14 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Both versions of the transaction protocol: Kafka's Java producer speaks version 2, and raw requests version 1. */
+@Tag("full")
 @Timeout(240)
 class TransactionTest {
     private static final Map<String, String> COMMITTED = Map.of("isolation.level", "read_committed");

@@ -63,7 +63,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Framing, versions and hostile input. Set {@code fuzz.seed} and {@code fuzz.rounds} for other or longer runs. */
-@Tag("long")
+@Tag("full")
 @Timeout(600)
 class WireTest {
     private static final long SEED = Long.getLong("fuzz.seed", 1);

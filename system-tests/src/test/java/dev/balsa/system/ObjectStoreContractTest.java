@@ -44,6 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the broker expects of every store. */
+@Tag("full")
 class ObjectStoreContractTest {
     @TempDir
     static Path directory;
@@ -118,8 +119,6 @@ class ObjectStoreContractTest {
         assertLists(store, 6);
     }
 
-    @Tag("long")
-    @Tag("full")
     @ParameterizedTest
     @MethodSource("stores")
     void listsSeveralPages(ObjectStore store) throws IOException {

@@ -87,7 +87,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 /** Revocation, filtering, quotas and the Java client's errors, on real brokers. */
-@Tag("long")
+@Tag("full")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AccessControlTest {
     private static final Duration LONG = Duration.ofSeconds(60);

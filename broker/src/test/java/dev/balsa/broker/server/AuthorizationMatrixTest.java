@@ -46,6 +46,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
@@ -55,6 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Sends every call that the client listener serves to every broker, so that it is served once directly and twice
  * forwarded: without credentials, without any ACL, with every right but a needed one, and with only the needed rights.
  */
+@Tag("system")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AuthorizationMatrixTest {
     private static final String WITHOUT_RIGHTS = "without-rights";

@@ -24,11 +24,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups of real brokers in this process. */
+@Tag("full")
 class BackupClusterTest extends RecoveryFixture {
     private static final int PARTITIONS = 3;
 

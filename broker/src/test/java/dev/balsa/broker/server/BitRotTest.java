@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Silent corruption in the segments of one of three brokers. */
-@Tag("long")
+@Tag("full")
 class BitRotTest {
     /** Enough to wrap the journal, so that the first segment is the only local copy of its entries. */
     private static final int RECORDS = 130;

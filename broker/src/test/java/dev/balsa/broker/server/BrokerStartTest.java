@@ -39,10 +39,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Startup, startup errors and exposed services of a single broker. */
+@Tag("full")
 class BrokerStartTest {
     @TempDir
     Path directory;

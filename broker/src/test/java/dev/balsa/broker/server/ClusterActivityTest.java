@@ -51,7 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Inspects a whole cluster through one broker. */
-@Tag("long")
+@Tag("full")
 class ClusterActivityTest {
     @TempDir
     Path directory;

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Recovery from a lost majority, on real brokers in this process. Brokers 1 to 3 are the controllers. */
+@Tag("full")
 class ClusterRecoveryTest extends RecoveryFixture {
     @TempDir
     private Path directory;
@@ -87,7 +88,6 @@ class ClusterRecoveryTest extends RecoveryFixture {
     }
 
     @Test
-    @Tag("long")
     void nothingIsFencedWithoutALostMajorityAndTheOperatorsConsent() throws Exception {
         List<String> incarnations = incarnations();
         kill(3);
@@ -107,7 +107,6 @@ class ClusterRecoveryTest extends RecoveryFixture {
     }
 
     @Test
-    @Tag("long")
     void returningMajorityCannotOverwriteTheRecoveredCluster() throws Exception {
         kill(1);
         int lostEpoch = produce(2, "triple", 0, "abandoned").getLeaderEpoch();
@@ -132,7 +131,6 @@ class ClusterRecoveryTest extends RecoveryFixture {
     }
 
     @Test
-    @Tag("long")
     void recoveredCopySparesTheCluster() throws Exception {
         List<String> incarnations = incarnations();
         kill(1, 2, 3);
@@ -156,7 +154,6 @@ class ClusterRecoveryTest extends RecoveryFixture {
     }
 
     @Test
-    @Tag("long")
     void recoveredCopyCannotUseTheControllerOfItsOriginal() throws Exception {
         kill(1, 2, 3);
         var syncs = new CompletableFuture<Void>();
@@ -215,7 +212,6 @@ class ClusterRecoveryTest extends RecoveryFixture {
     }
 
     @Test
-    @Tag("long")
     void copyOfARunningNodeKeepsItsDataAndStaysOut() throws Exception {
         try (LocalBrokers copies = new LocalBrokers(directory.resolve("copies"), 3, 3)) {
             kill(1);
@@ -231,7 +227,6 @@ class ClusterRecoveryTest extends RecoveryFixture {
     }
 
     @Test
-    @Tag("long")
     void observerAheadOfTheSurvivingControllerIsTheSource() throws Exception {
         kill(1);
         admin.alterTopic("triple", Map.of("retention.ms", "-1"), List.of());
@@ -250,7 +245,6 @@ class ClusterRecoveryTest extends RecoveryFixture {
     }
 
     @Test
-    @Tag("long")
     void brokersOutliveAllControllersAndReplicas() throws Exception {
         start(4, 5);
         BrokerCalls.awaitReady(brokers);
@@ -266,7 +260,6 @@ class ClusterRecoveryTest extends RecoveryFixture {
     }
 
     @Test
-    @Tag("long")
     void recoveryContinuesAfterARestartAtEveryStep() throws Exception {
         kill(2, 3);
         await().until(() -> {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replaces every initial controller while all nodes keep their original {@code controller.quorum.voters}. */
-@Tag("long")
+@Tag("full")
 class ControllerReplacementTest {
 
     private static final String TOPIC = "kept";

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Transactions outlive a reassignment of their coordinators to a broker that starts from snapshots. */
-@Tag("long")
+@Tag("full")
 class CoordinatorRelocationTest {
     private static final TopicPartition TARGET = target("t", 0);
     private static final List<String> INTERNAL = List.of(TransactionCoordinators.TOPIC, GroupTopic.NAME);

@@ -15,10 +15,12 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Topics and consumer groups in a cluster that lacks some of its brokers. */
+@Tag("full")
 class DegradedClusterTest {
     @TempDir
     Path directory;

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>For a longer run: {@code mvn verify -Pfull -pl broker -am -Dtest=DiskCorruptionTest
  * -Dsurefire.failIfNoSpecifiedTests=false -Dbalsa.test.args="-Dbalsa.corruptions=500"}.
  */
-@Tag("long")
+@Tag("full")
 class DiskCorruptionTest {
     private static final int CORRUPTIONS = Integer.getInteger("balsa.corruptions", 8);
     private static final long SEED = Long.getLong("balsa.corruptions.seed", 7);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three brokers, some of whose disks are full, fail or hang. */
-@Tag("long")
+@Tag("full")
 class DiskFaultsTest {
     private static final int PARTITIONS = 6;
 

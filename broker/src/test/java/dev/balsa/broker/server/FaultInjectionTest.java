@@ -35,7 +35,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Injects faults into a three-broker cluster through the fault service. */
-@Tag("long")
+@Tag("full")
 class FaultInjectionTest {
     private static final long LONG_MS = 600_000;
 

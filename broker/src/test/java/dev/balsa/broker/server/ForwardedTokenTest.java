@@ -18,10 +18,12 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The test plays a broker whose clock is behind, and which therefore forwards requests with an expired token. */
+@Tag("full")
 class ForwardedTokenTest {
     private static final long PAST_MS = 1;
     private static final long FUTURE_MS = Long.MAX_VALUE / 2;

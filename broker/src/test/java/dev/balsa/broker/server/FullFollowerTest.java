@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Broker 3 falls behind on a full disk, and retention frees it although it never receives the LOG_START entry. */
-@Tag("long")
+@Tag("full")
 class FullFollowerTest extends RecoveryFixture {
     private static final int SEGMENTS = 8;
 

@@ -48,10 +48,12 @@ import java.util.Collections;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A broker rejects malformed, ambiguous and oversized requests, and still accepts similar valid ones. */
+@Tag("full")
 class InvalidRequestTest {
     private static final TopicPartition ORDERS = target("orders", 0);
 

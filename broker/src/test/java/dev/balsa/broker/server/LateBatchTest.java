@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A batch stays in flight between client and broker for longer than the producer's delivery timeout. */
+@Tag("full")
 class LateBatchTest {
     private static final String LATE = "late";
 

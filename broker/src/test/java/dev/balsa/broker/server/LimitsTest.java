@@ -60,10 +60,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Exhausts the limits of a real broker, and checks the warning, the error, established clients and the remedy. */
+@Tag("full")
 class LimitsTest {
     private static final TopicPartition PARTITION = BrokerCalls.target("t", 0);
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Retention of the metadata log. */
-@Tag("long")
+@Tag("full")
 class MetadataRetentionTest {
     @TempDir
     private Path directory;

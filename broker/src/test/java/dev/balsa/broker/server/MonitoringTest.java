@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The HTTP listeners of real brokers. */
+@Tag("full")
 class MonitoringTest {
     private final HttpClient client =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -47,7 +48,6 @@ class MonitoringTest {
     }
 
     @Test
-    @Tag("long")
     void followsAClusterFromBootstrapToALostMajority() throws Exception {
         brokers = new LocalBrokers(directory, 3, 3)
                 .option("offsets.topic.num.partitions", "1")

@@ -31,11 +31,13 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Opens data directories of older versions. The scripts in {@code compatibility} describe their contents. */
+@Tag("full")
 class OldDataDirectoryTest {
     private static final Instant WRITTEN = Instant.parse("2026-12-27T05:16:00Z");
 

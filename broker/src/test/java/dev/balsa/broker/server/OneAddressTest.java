@@ -37,11 +37,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every broker serves every request, although the brokers cannot reach each other's advertised client addresses. */
+@Tag("full")
 @Timeout(120)
 class OneAddressTest {
     private static final List<Integer> BROKERS = List.of(1, 2, 3);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("long")
+@Tag("full")
 class OrphanedTransactionsTest {
     @Test
     void recoveryAbortsOnlyTheTransactionsWhoseCoordinatorIsLost(@TempDir Path directory) throws Exception {

@@ -19,11 +19,13 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The Java producer creates a topic and then meets its limits. */
+@Tag("full")
 @Timeout(120)
 class ProducerTopicOptionsTest {
     private static final String TOPIC = "fresh";

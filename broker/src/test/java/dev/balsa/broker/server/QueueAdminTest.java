@@ -30,11 +30,13 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Broker 1 is the only controller, and each broker has the only replica of one partition of each topic. */
+@Tag("full")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class QueueAdminTest {
     private LocalBrokers brokers;

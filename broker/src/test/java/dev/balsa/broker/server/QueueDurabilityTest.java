@@ -37,6 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Follows a partly consumed queue through everything that moves, rebuilds or restores a partition's state. */
+@Tag("full")
 class QueueDurabilityTest extends RecoveryFixture {
     private static final String QUEUE = "group: 'workers' topic: 'jobs' ";
     private static final Map<String, String> PLAIN = Map.of("remote.storage.enable", "false");
@@ -53,8 +54,6 @@ class QueueDurabilityTest extends RecoveryFixture {
     private int produced;
 
     @Test
-    @Tag("long")
-    @Tag("full")
     void survivesAPowerFailureOfAllBrokers() throws Exception {
         long seed = Long.getLong("seed", System.nanoTime());
         System.out.println("seed " + seed);
@@ -75,8 +74,6 @@ class QueueDurabilityTest extends RecoveryFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("long")
-    @Tag("full")
     void movesWithInstallSnapshot(boolean isTiered) throws Exception {
         consumePartly(isTiered ? TIERED : COMPACTED, new ScriptedDisk());
         deleteShareEntries();
@@ -126,8 +123,6 @@ class QueueDurabilityTest extends RecoveryFixture {
     }
 
     @Test
-    @Tag("long")
-    @Tag("full")
     void isReplayedFromTheMiddleIfTheEarlierRecordsAreDeleted() throws Exception {
         consumePartly(PLAIN, new ScriptedDisk());
         produce(2, TieredTopic.RECORD_BYTES);
@@ -146,8 +141,6 @@ class QueueDurabilityTest extends RecoveryFixture {
     }
 
     @Test
-    @Tag("long")
-    @Tag("full")
     void survivesAForcedRecovery() throws Exception {
         consumePartly(PLAIN, new ScriptedDisk(), new ScriptedDisk(), new ScriptedDisk());
         long index = topic.replica(topic.leader()).appliedIndex();
@@ -158,8 +151,6 @@ class QueueDurabilityTest extends RecoveryFixture {
     }
 
     @Test
-    @Tag("long")
-    @Tag("full")
     void drainsOnAFullDiskButLeavesTheReserve() throws Exception {
         ScriptedDisk disk = new ScriptedDisk();
         consumePartly(PLAIN, disk);
@@ -209,8 +200,6 @@ class QueueDurabilityTest extends RecoveryFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"retained", "tiered", "compacted"})
-    @Tag("long")
-    @Tag("full")
     void drainingNeitherOverflowsASegmentNorDeletesRecords(String kind) throws Exception {
         boolean isRetained = kind.equals("retained");
         consumePartly(isRetained ? PLAIN : kind.equals("tiered") ? TIERED : COMPACTED, new ScriptedDisk());
@@ -253,8 +242,6 @@ class QueueDurabilityTest extends RecoveryFixture {
     }
 
     @Test
-    @Tag("long")
-    @Tag("full")
     void aReplicaWithoutItsStateIsRepairedByAReassignment() throws Exception {
         consumePartly(COMPACTED, new ScriptedDisk(), new ScriptedDisk(), new ScriptedDisk());
         deleteShareEntries();

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Reassignment and leadership transfer of partitions that are in use. */
-@Tag("long")
+@Tag("full")
 class ReassignmentTest {
     private static final String TOPIC = "moving";
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A forced recovery keeps a log that is older than other surviving state. Brokers 1 to 3 are the controllers. */
-@Tag("long")
+@Tag("full")
 class RecoveryAfterRollbackTest extends RecoveryFixture {
     private static final TopicPartition PARTITION = new TopicPartition("t", 0);
     private static final TopicPartition GROUPS = new TopicPartition("__groups", 0);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * A broker with a replaced disk is a new replica: it replicates all data again and never votes under its old identity.
  */
-@Tag("long")
+@Tag("full")
 class ReplacedDiskTest {
     private static final String TOPIC = "kept";
 

@@ -56,6 +56,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restores one backup of three brokers into other clusters, and into its own. */
+@Tag("full")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RestoreTest {
     private static final TopicPartition FIRST = target("orders", 0);
@@ -245,8 +246,6 @@ class RestoreTest {
     }
 
     @Test
-    @Tag("long")
-    @Tag("full")
     void jobFinishesChecksThatOutlastTheCall() throws IOException {
         String key = chunkKey();
         Runnable resume = store.block(call -> call.key().equals(key));
@@ -280,8 +279,6 @@ class RestoreTest {
     }
 
     @Test
-    @Tag("long")
-    @Tag("full")
     void usersAndAclsApplyAndTheOperatorKeepsItsPassword(@TempDir Path directory) throws Exception {
         try (var cluster = new AuthorizedCluster(directory, brokers -> brokers.objectStore(store))) {
             cluster.admin().backups().restoreCluster(backupId, 0);

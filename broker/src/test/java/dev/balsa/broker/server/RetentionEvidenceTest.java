@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A wrong clock or outdated topic options on one broker remove no records and do not stop expiry. */
-@Tag("long")
+@Tag("full")
 class RetentionEvidenceTest {
     private static final Duration YEAR = Duration.ofDays(365);
 

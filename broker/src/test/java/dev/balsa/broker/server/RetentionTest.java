@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Topic retention: segment deletion, out-of-range reads, and catch-up of a replica that was down. */
-@Tag("long")
+@Tag("full")
 class RetentionTest {
     private static final String TOPIC = "short";
 

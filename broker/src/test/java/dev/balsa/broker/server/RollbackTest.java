@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Data directories that are restored from older copies. Broker 2 is restored, 1 is the witness, and 3 lags. */
-@Tag("long")
+@Tag("full")
 class RollbackTest {
     @TempDir
     private Path directory;

@@ -26,10 +26,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Record {@code i} has the timestamp {@code 1000 + i}, and the offset {@code i / 3} in partition {@code i % 3}. */
+@Tag("full")
 class SearchTest extends RecoveryFixture {
     private static final String TOPIC = "events";
     private static final int RECORDS = 600;

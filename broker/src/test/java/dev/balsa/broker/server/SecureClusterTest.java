@@ -75,6 +75,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -87,6 +88,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(180)
 @SuppressWarnings("NullAway.Init") // Set before all tests.
+@Tag("full")
 class SecureClusterTest {
     private static final String PASSWORD = "correct \"horse\"";
     private static final List<String> HOSTS = List.of("127.0.0.1");

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three brokers with two data directories each. */
-@Tag("long")
+@Tag("full")
 class SeveralDirectoriesTest {
     private static final int PARTITIONS = 8;
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Brokers lose their state database after retention has truncated the metadata, group and partition logs. */
-@Tag("long")
+@Tag("full")
 class StateRebuildTest {
     private static final String TOPIC = "orders";
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uploads, local deletion and retention of tiered topics, on real brokers. */
-@Tag("long")
+@Tag("full")
 class TieringTest {
     private static final Map<String, String> NOTHING_LOCAL = Map.of("local.retention.bytes", "0");
     private static final Map<String, String> DISABLED =
@@ -93,7 +93,6 @@ class TieringTest {
     }
 
     @Test
-    @Tag("full")
     void aCorruptSegmentIsRepairedBeforeItsUploadAndIdleReplicasSleep() throws Exception {
         TieredTopic topic = start(3, Map.of("remote.log.copy.disable", "true"));
         topic.fillTo(3);
@@ -125,7 +124,6 @@ class TieringTest {
     }
 
     @Test
-    @Tag("full")
     void anUploadThatHangsIsAbandonedAndOneThatIsDamagedIsRepeated() throws Exception {
         TieredTopic topic = start(1, Map.of());
         AtomicBoolean isFirst = new AtomicBoolean(true);
@@ -159,7 +157,6 @@ class TieringTest {
     }
 
     @Test
-    @Tag("full")
     void retentionCountsEachSegmentOnceAndPassesThoseThatWereNeverUploaded() throws Exception {
         TieredTopic topic = start(1, Map.of("local.retention.bytes", "1500000"));
         BrokerCalls.produceWithRetry(brokers, 1, topic.name(), 0, "shares the first segment");
@@ -188,7 +185,6 @@ class TieringTest {
     }
 
     @Test
-    @Tag("full")
     void tieringIsSwitchedOffAndOnAndThenToCompaction() throws Exception {
         TieredTopic topic = start(1, Map.of("local.retention.bytes", "1000000"));
         topic.fillTo(4);
@@ -212,7 +208,6 @@ class TieringTest {
     }
 
     @Test
-    @Tag("full")
     void aReplicaWithoutItsStateNeitherHidesNorDeletesRemoteRecords() throws Exception {
         TieredTopic topic = start(1, NOTHING_LOCAL);
         topic.fillTo(3);
@@ -234,7 +229,6 @@ class TieringTest {
     }
 
     @Test
-    @Tag("full")
     void theSnapshotFileOfAPeerRevivesAReplicaWithoutItsState() throws Exception {
         TieredTopic topic = start(3, NOTHING_LOCAL);
         topic.fillTo(3);
@@ -265,7 +259,6 @@ class TieringTest {
     }
 
     @Test
-    @Tag("full")
     void fullDisksAreFreedAfterAnOutage() throws Exception {
         TieredTopic topic = start(3, Map.of("local.retention.bytes", "1000000"));
         store.setDown(true);
@@ -286,7 +279,6 @@ class TieringTest {
     }
 
     @Test
-    @Tag("full")
     void aFullFollowerDeletesSegmentsWithoutTheirRelease() throws Exception {
         TieredTopic topic = start(3, Map.of());
         topic.fillTo(5);

@@ -30,12 +30,14 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Topic options, automatic creation and lookups by time on three brokers, with the Java client. */
+@Tag("full")
 class TopicRecordsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

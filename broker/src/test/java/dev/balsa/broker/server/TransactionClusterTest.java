@@ -36,11 +36,13 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Transactions over gRPC on three brokers, so that requests, registrations and markers cross the network. */
+@Tag("full")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TransactionClusterTest {
     private static final int TIMEOUT_MS = 600_000;

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Open and aborted transactions outlive deleted segments, a reassignment, and the loss of the state database. */
-@Tag("long")
+@Tag("full")
 class TransactionRelocationTest {
     private static final TopicPartition TARGET = BrokerCalls.target("moved", 0);
     private static final int TIMEOUT_MS = 600_000;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests restoring a disk from a copy, and overlapping disk faults. */
-@Tag("long")
+@Tag("full")
 @Timeout(60)
 class BrokerDiskTest {
     private static final Path HOME = Path.of("target/chaos/disk-copy").toAbsolutePath();

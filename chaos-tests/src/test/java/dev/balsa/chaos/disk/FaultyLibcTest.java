@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that injected faults affect only files under the root directory, and only while active. */
-@Tag("long")
+@Tag("full")
 class FaultyLibcTest {
     private static final int HOUR_MS = 3_600_000;
 

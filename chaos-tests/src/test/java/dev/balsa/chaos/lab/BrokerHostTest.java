@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the handling of process exits, using a script that exits with code 74 when a file appears. */
-@Tag("long")
+@Tag("full")
 @Timeout(60)
 class BrokerHostTest {
     private static final Path HOME = Path.of("target/chaos/broker-host").toAbsolutePath();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Tag("long")
+@Tag("full")
 @Timeout(60)
 class ControlGroupTest {
     private static final String NAME = "balsa-test-33";

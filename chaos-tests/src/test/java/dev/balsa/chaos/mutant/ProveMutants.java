@@ -22,21 +22,44 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@code chaos-tests/mutants [--runs N] [NAME...]} runs N seeds against each mutant and control, optionally filtered
  * by name substring, and prints a Markdown table. It fails if a mutant is detected in under 90% of runs or a control
- * ever gives an unexpected result.
+ * ever gives an unexpected result. {@code --part K/N} selects the K-th of N equal shares of them.
  */
 public final class ProveMutants {
     private static final Path HOME = Path.of("target/chaos/mutants").toAbsolutePath();
-    private static final int RUNS = 10;
+    private static final String RUNS = "10";
 
     private final List<String> names;
     private final int runs;
+    private final Part part;
     private final ShortRun shortRun = new ShortRun(HOME);
     private final StringBuilder table = new StringBuilder(
             "| brokers | description | as expected | median s | slowest s | found " + "|\n|---|---|---|---|---|---|\n");
     private final StringBuilder tests = new StringBuilder();
     private boolean isProven = true;
 
-    private ProveMutants(List<String> names, int runs) {
+    /** Deals out the slow items and the fast ones separately, so that all parts take about the same time. */
+    private static final class Part {
+        private final int number;
+        private final int count;
+        private int slowItems;
+        private int fastItems;
+
+        Part(String text) {
+            String[] fields = text.split("/", 2);
+            number = Integer.parseInt(fields[0]);
+            count = fields.length == 2 ? Integer.parseInt(fields[1]) : 0;
+            if (number < 1 || number > count) {
+                throw new IllegalArgumentException("--part is " + text + "; give K/N, with K from 1 to N");
+            }
+        }
+
+        boolean takesNext(boolean isSlow) {
+            return (isSlow ? slowItems++ : fastItems++) % count == number - 1;
+        }
+    }
+
+    private ProveMutants(List<String> names, int runs, Part part) {
+        this.part = part;
         this.names = names;
         this.runs = runs;
     }
@@ -48,13 +71,18 @@ public final class ProveMutants {
             chaos(names.get(1), names.subList(2, names.size()));
             return;
         }
-        int runs = RUNS;
-        int at = names.indexOf("--runs");
-        if (at >= 0) {
-            names.remove(at);
-            runs = Integer.parseInt(names.remove(at));
+        int runs = Integer.parseInt(removeOption(names, "--runs", RUNS));
+        Part part = new Part(removeOption(names, "--part", "1/1"));
+        new ProveMutants(names, runs, part).prove();
+    }
+
+    private static String removeOption(List<String> arguments, String option, String defaultValue) {
+        int at = arguments.indexOf(option);
+        if (at < 0) {
+            return defaultValue;
         }
-        new ProveMutants(names, runs).prove();
+        arguments.remove(at);
+        return arguments.remove(at);
     }
 
     private static void chaos(String name, List<String> options) throws Exception {
@@ -88,7 +116,7 @@ public final class ProveMutants {
 
     private void prove() throws Exception {
         for (ChaosMutant mutant : ChaosMutants.all()) {
-            if (isWanted(mutant.name()) && (mutant.test() != null || !mutant.isSimulated())) {
+            if (isWanted(mutant.name()) && (mutant.test() != null || !mutant.isSimulated()) && part.takesNext(mutant.test() == null)) {
                 Path classes = compiled(mutant);
                 if (mutant.test() != null) {
                     isProven &= row(mutant, mutant.test(), classes);
@@ -99,7 +127,7 @@ public final class ProveMutants {
             }
         }
         for (Controls control : Controls.values()) {
-            if (isWanted(control.text())) {
+            if (isWanted(control.text()) && part.takesNext(true)) {
                 Set<Anomaly> anything = EnumSet.allOf(Anomaly.class);
                 isProven &= row(
                                 control.text(),

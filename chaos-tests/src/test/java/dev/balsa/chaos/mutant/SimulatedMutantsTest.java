@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The whole-cluster simulator detects bugs in health reporting, rollback detection and transactions, and passes the
  * same run without the bug.
  */
-@Tag("long")
 @Tag("full")
 class SimulatedMutantsTest {
     private static final int MAX_SEEDS = 6;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
  * Echoes datagrams off a broker's namespace, and checks that they are delayed, duplicated or reordered only as
  * configured.
  */
-@Tag("long")
+@Tag("full")
 @Timeout(60)
 class ImpairedLinkTest {
     private static final Path HOME = Path.of("target/chaos/link-relay").toAbsolutePath();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests network partitions. A host counts as reachable if it promptly rejects a connection to a closed port. */
-@Tag("long")
+@Tag("full")
 @Timeout(60)
 class NetworkLabTest {
     private static final Path HOME = Path.of("target/chaos/network-lab").toAbsolutePath();

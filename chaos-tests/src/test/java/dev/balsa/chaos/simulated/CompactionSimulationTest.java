@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compacted topics under faults in the whole-cluster simulator. */
-@Tag("long")
+@Tag("full")
 class CompactionSimulationTest {
     @ParameterizedTest
     @CsvSource({"3, 1", "5, 2"})

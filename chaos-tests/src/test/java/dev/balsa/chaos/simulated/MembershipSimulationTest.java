@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Membership changes under faults in the whole-cluster simulator. */
-@Tag("long")
+@Tag("full")
 class MembershipSimulationTest {
 
     @Test

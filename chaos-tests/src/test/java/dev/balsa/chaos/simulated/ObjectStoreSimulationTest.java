@@ -20,12 +20,11 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("long")
+@Tag("full")
 class ObjectStoreSimulationTest {
     private static final Set<Feature> ALL = EnumSet.range(Feature.TIERING, Feature.CLUSTER_RESTORE);
 
     @Test
-    @Tag("full")
     void verificationMarksObjectsThatTheStoreDamages() {
         var damage = new PlannedFault(1, 4_000, 11_000, Fault.of(FaultKind.STORE_DAMAGE, 30), new Target.All());
         SimulatedOptions options =

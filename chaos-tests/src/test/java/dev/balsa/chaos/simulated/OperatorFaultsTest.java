@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Operator faults and crashes during bootstrap in the whole-cluster simulator. */
-@Tag("long")
+@Tag("full")
 class OperatorFaultsTest {
     static List<FaultKind> kinds() {
         return OperatorScript.KINDS;

@@ -10,7 +10,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("long")
+@Tag("full")
 class QueueSimulationTest {
     @Test
     void randomMixConsumesQueuesDeterministically() {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that cluster simulation is deterministic, passes with working disks, and detects disks that skip fsync. */
-@Tag("long")
+@Tag("full")
 class SimulatedRunTest {
     private static final SimulatedOptions SHORT = SimulatedOptions.DEFAULT.withFaultsMs(10_000);
     private static final int MAX_LYING_RUNS = 60;

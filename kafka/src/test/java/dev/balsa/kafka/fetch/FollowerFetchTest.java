@@ -18,10 +18,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Broker 1 is the preferred leader, and the consumer is in the rack of broker 3. */
+@Tag("full")
 class FollowerFetchTest {
     private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
     private static final int FIRST_VERSION_WITH_RACK = 11;

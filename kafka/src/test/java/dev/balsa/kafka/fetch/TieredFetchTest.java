@@ -51,7 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tiered records as the clients of both protocols see them. Each test has its own topic, so nothing is cached. */
-@Tag("long")
+@Tag("full")
 class TieredFetchTest {
     private static final int RECORDS = 8;
 

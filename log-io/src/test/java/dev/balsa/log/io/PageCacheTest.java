@@ -18,7 +18,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Measures page cache residency with util-linux's {@code fincore}. */
-@Tag("long")
+@Tag("full")
 @EnabledOnOs(OS.LINUX)
 class PageCacheTest {
     private static final int SIZE_BYTES = 1 << 20;

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks that the store's tests detect every mutant within a seed budget. {@code -Dbalsa.mutants=<regular expression>}
  * selects mutants.
  */
-@Tag("long")
+@Tag("full")
 class StoreMutantsTest {
     private static final int SEED_BUDGET = 150;
 

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that the simulator detects mutants within a few seeds. Runs a time-limited subset that rotates daily; {@code
  * -Dbalsa.mutants.rotation=<number>} overrides the rotation and {@code simulation/mutants} runs them all.
  */
-@Tag("long")
+@Tag("full")
 class MutantsTest {
     private static final List<Mutant> ALL = new MutantCatalogue(Path.of("")).mutants();
     private static final int MIN_MUTANTS = 3;

@@ -50,7 +50,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /** Backs up a {@link Bank} while its brokers are killed, and continues it in a cluster of another size. */
-@Tag("long")
+@Tag("full")
 @Timeout(600)
 class S3BackupTest {
     private static final Path HOME = Path.of("target/clusters/s3-backup").toAbsolutePath();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two brokers swap their IP addresses, as pods may. The JDK's hosts file stands in for DNS. */
-@Tag("long")
+@Tag("full")
 @Timeout(300)
 class DnsChangeTest {
 

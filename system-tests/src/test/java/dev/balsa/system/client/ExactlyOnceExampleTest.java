@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * output must appear exactly once, in the order of its key. The system properties {@code example.records} and {@code
  * example.seed} set the size and the kill points.
  */
-@Tag("long")
+@Tag("full")
 class ExactlyOnceExampleTest {
     private static final Path HOME =
             Path.of("target/clusters/exactly-once-example").toAbsolutePath();

@@ -25,11 +25,13 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests consumer groups with more members than partitions, added partitions and deleted topics. */
+@Tag("full")
 @Timeout(120)
 class GroupTopicsTest {
     private static final TopicPartition A0 = new TopicPartition("a", 0);

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -27,6 +28,7 @@ import org.slf4j.LoggerFactory;
  * Compares Balsa with a Kafka broker. System properties: {@code kafka.classpath} names a file with the broker's class
  * path; {@code differential.first} and {@code differential.seeds} select the seeds.
  */
+@Tag("full")
 @EnabledIfSystemProperty(named = "kafka.classpath", matches = ".+", disabledReason = "run system-tests/differential")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DifferentialTest {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Runs three broker processes under load, one of them on a small file system that fails or fills up. */
-@Tag("long")
+@Tag("full")
 @Timeout(180)
 class BrokerDiskTest {
     private static final String TOPIC = "logs";

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
  * Kills all brokers simultaneously under load and restarts them. No acknowledged record is lost, and the producer
  * continues.
  */
-@Tag("long")
+@Tag("full")
 @Timeout(300)
 class KillAllTest {
     private static final String TOPIC = "logs";

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
  * Kills the leader of partition 0 three times under acks=all load, restarting it with {@code balsa up}. The producer
  * succeeds, no record is lost or duplicated, and the replicas are byte-identical. A batch is in flight at each kill.
  */
+@Tag("system")
 @Timeout(300)
 class LeaderKillTest {
     private static final String TOPIC = "logs";

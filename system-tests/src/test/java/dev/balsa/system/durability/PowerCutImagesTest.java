@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
  * <p>For a longer run: {@code mvn verify -Pfull -pl system-tests -am -Dtest=PowerCutImagesTest
  * -Dsurefire.failIfNoSpecifiedTests=false -Dbalsa.test.args="-Dbalsa.chaos.images=1000"}.
  */
-@Tag("long")
+@Tag("full")
 @Timeout(3_600)
 class PowerCutImagesTest {
     private static final int IMAGES = Integer.getInteger("balsa.chaos.images", 20);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
  * Cuts the power of all brokers simultaneously under load, each on its own file system. Every record acknowledged with
  * acks=all must survive. Unlike a kill, a power cut loses unsynced data.
  */
-@Tag("long")
+@Tag("system")
 @Timeout(300)
 class PowerCutTest {
     private static final String TOPIC = "logs";

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A producer continues, without losing or repeating a record, while its leader is frozen, hangs or exits. */
-@Tag("long")
+@Tag("full")
 class UnresponsiveLeaderTest {
     private static final Path HOME =
             Path.of("target/clusters/unresponsive-leader").toAbsolutePath();

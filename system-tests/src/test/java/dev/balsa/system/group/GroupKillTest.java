@@ -30,7 +30,6 @@ import org.junit.jupiter.api.Timeout;
  * -Dsurefire.failIfNoSpecifiedTests=false -Dbalsa.test.args="-Dbalsa.chaos.group.minutes=10"}. On an idle machine this
  * also enforces the latency bounds.
  */
-@Tag("long")
 @Tag("full")
 @Timeout(3_600)
 class GroupKillTest {

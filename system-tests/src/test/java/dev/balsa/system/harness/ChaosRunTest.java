@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
  * detect disks that skip fsync. For another seed or a longer run, use {@code -Dbalsa.chaos.seed=N
  * -Dbalsa.chaos.seconds=N}.
  */
-@Tag("long")
+@Tag("full")
 @Timeout(value = 30, unit = java.util.concurrent.TimeUnit.MINUTES)
 class ChaosRunTest {
     private static final Path HOME = Path.of("target/clusters/runs").toAbsolutePath();
@@ -56,7 +56,7 @@ class ChaosRunTest {
                 .toList();
         Plan plan = PlanGenerator.generate(
                 seed, PlanOptions.of(seconds * 1_000, Nemesis.kinds(), partitions, List.of(RunOptions.GROUP)));
-        String replay = "-Plong -Dtest=ChaosRunTest -Dbalsa.test.args=\"-Dbalsa.chaos.seed=" + seed
+        String replay = "-Pfull -Dtest=ChaosRunTest -Dbalsa.test.args=\"-Dbalsa.chaos.seed=" + seed
                 + " -Dbalsa.chaos.seconds=" + seconds + "\"";
         CheckResult checkResult = run("mixed", plan, replay, new HistoryHeader.MinimumActivity(2_000, 8));
         assertEquals(List.of(), checkResult.found(), replay);
@@ -106,7 +106,6 @@ class ChaosRunTest {
 
     /** Flips enough bits to hit the synced part of the journal, after the slowest workload has made progress. */
     @Test
-    @Tag("full")
     void brokerWithCorruptJournalGetsEmptyDisk() throws Exception {
         Plan plan = PlanText.parse(
                 List.of("balsa-plan 1", "seed 1", "duration 20000ms", "1 at 10000ms for 500ms bit-flip(30000) one(1)"));

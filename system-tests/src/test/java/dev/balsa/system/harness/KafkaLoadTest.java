@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
  * The short form of {@code balsa chaos run --load kafka,idle,compaction}, with faults aimed at leaders and
  * coordinators.
  */
-@Tag("long")
+@Tag("full")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class KafkaLoadTest {
     private static final Path HOME = Path.of("target/clusters/kafka").toAbsolutePath();

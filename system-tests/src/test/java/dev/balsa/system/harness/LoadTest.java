@@ -34,7 +34,6 @@ import org.junit.jupiter.api.Timeout;
  * Runs all workloads with client crashes as the only fault. Each must give the checker enough operations and no
  * anomalies.
  */
-@Tag("long")
 @Tag("full")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class LoadTest {

@@ -25,13 +25,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Kills and operator faults against real broker processes, without privileges. */
-@Tag("long")
+@Tag("full")
 @Timeout(600)
 class PlainProcessRunTest {
     private static final Path HOME = Path.of("target/clusters/plain").toAbsolutePath();
 
     @Test
-    @Tag("full")
     void wipedDisksAndDeletedStateLoseNothing() throws Exception {
         run(
                 "wiped",
@@ -42,7 +41,6 @@ class PlainProcessRunTest {
     }
 
     @Test
-    @Tag("full")
     void restoredCopiesLoseNothingUnreported() throws Exception {
         run("restored", "restore-while-lagging broker(1)", "restore-without-witness broker(2)");
     }

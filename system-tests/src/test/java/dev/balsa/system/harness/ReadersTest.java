@@ -24,9 +24,11 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Brokers and consumers reuse buffers, so this checks that no consumer receives data from another's fetch. */
+@Tag("full")
 class ReadersTest {
     private static final Path HOME = Path.of("target/clusters/readers").toAbsolutePath();
     private static final int PARTITIONS = 4;

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Faults of brokers, which here share one JVM. */
-@Tag("long")
+@Tag("full")
 class BrokerFaultsTest extends SharedCluster {
     private int leader() {
         return kit.call("GET", "/broker?topic=orders", "").get("broker").getAsInt();

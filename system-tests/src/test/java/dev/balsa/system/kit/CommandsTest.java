@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code balsa test-cluster} and {@code balsa test} as processes. */
-@Tag("long")
+@Tag("full")
 @Timeout(240)
 class CommandsTest {
     @TempDir
@@ -201,7 +201,6 @@ class CommandsTest {
         }
     }
 
-    @Tag("full")
     @ParameterizedTest
     @EnumSource
     void workerThatAcceptsBeforeItProducesIsCaught(Listener listener) throws Exception {
@@ -214,7 +213,6 @@ class CommandsTest {
                 report.toString(), "has accepted", "at orders-0 offset 0", "hold on acknowledge, applied");
     }
 
-    @Tag("full")
     @ParameterizedTest
     @EnumSource
     @Timeout(600)

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Faults of groups reach the members of every group protocol. */
-@Tag("long")
+@Tag("full")
 class GroupFaultsTest extends SharedCluster {
     private static final String PROTOCOLS = """
             GRPC,  max.poll.records=10

@@ -17,10 +17,12 @@ import java.util.concurrent.Future;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The cluster has one broker, since all brokers would get the same {@code http.listener}. */
+@Tag("full")
 @Timeout(120)
 class HttpRequestFaultsTest {
     private static final String ON_PRODUCE = "'on': 'produce', 'client_id': 'shop', ";

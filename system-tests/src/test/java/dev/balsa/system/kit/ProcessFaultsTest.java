@@ -3,7 +3,7 @@ package dev.balsa.system.kit;
 import org.junit.jupiter.api.Tag;
 
 /** The same faults as signals to real processes. */
-@Tag("long")
+@Tag("full")
 class ProcessFaultsTest extends BrokerFaultsTest {
     @Override
     boolean hasProcesses() {

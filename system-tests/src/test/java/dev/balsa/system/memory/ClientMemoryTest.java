@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>{@code -Dbalsa.memory.rounds=10} runs ten times as long.
  */
-@Tag("long")
+@Tag("full")
 @Timeout(600)
 class ClientMemoryTest {
     private static final int KIB = 1 << 10;

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>{@code -Dbalsa.fuzz.requests=1000000} scales the run, and {@code -Dbalsa.fuzz.seed=N} selects other requests.
  */
-@Tag("long")
+@Tag("full")
 class RequestFuzzTest {
     private static final long REQUESTS = Long.getLong("balsa.fuzz.requests", 10_000);
     private static final long MAX_LATENCY_MS = 30_000;

@@ -45,7 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Invalid input produces a one-line error with a remedy and the right exit code, and changes nothing on disk. */
-@Tag("long")
+@Tag("full")
 @Timeout(120)
 class BadInputTest {
     private static final String TOPIC = "logs";

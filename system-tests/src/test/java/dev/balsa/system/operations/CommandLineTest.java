@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Timeout;
 import picocli.CommandLine;
 
 /** Runs the whole command tree with {@code -o json}, from the creation of a local cluster to its purge. */
-@Tag("long")
+@Tag("full")
 @Timeout(600)
 class CommandLineTest {
     /** These run for a long time, so only their option is checked. */

@@ -26,11 +26,13 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code balsa group ...} and {@code balsa consume --group} against a running broker. */
+@Tag("full")
 @Timeout(120)
 class GroupCommandsTest {
     private static final String TOPIC = "logs";

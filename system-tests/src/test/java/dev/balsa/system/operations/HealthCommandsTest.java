@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Runs the health commands against broker processes that freeze one after another. */
-@Tag("long")
+@Tag("full")
 @Timeout(180)
 class HealthCommandsTest {
     @Test

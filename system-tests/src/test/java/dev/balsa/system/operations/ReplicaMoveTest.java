@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
  * Under acks=all load, transfers leadership, reassigns a replica to a fourth broker, and wipes a broker's disk. No
  * request fails, and no record is lost or duplicated.
  */
-@Tag("long")
+@Tag("full")
 @Timeout(300)
 class ReplicaMoveTest {
     private static final String TOPIC = "moving";

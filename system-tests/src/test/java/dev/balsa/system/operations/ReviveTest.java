@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests that {@code balsa up} restarts stopped brokers. */
-@Tag("long")
+@Tag("full")
 @Timeout(120)
 class ReviveTest {
     @Test

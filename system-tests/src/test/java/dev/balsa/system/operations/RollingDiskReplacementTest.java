@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * each disk in turn is wiped, gated only by {@code balsa cluster health}. {@code -Dbalsa.replacement.megabytes} sets
  * the amount.
  */
-@Tag("long")
+@Tag("full")
 class RollingDiskReplacementTest {
     private static final long MEGABYTES = Long.getLong("balsa.replacement.megabytes", 8);
     private static final int PARTITIONS = 6;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs every runbook of {@code docs/operations.md} as written. */
-@Tag("long")
+@Tag("full")
 class RunbookTest {
     private static final int TESTED_RUNBOOKS = 8;
 

@@ -39,7 +39,6 @@ import org.junit.jupiter.api.Timeout;
  * controller is killed, move a controller, decommission a running and a dead broker, and restart the rest. No request
  * fails, no record is lost or duplicated, and the leaders end up balanced.
  */
-@Tag("long")
 @Tag("full")
 @Timeout(600)
 class ScriptedDayTest {

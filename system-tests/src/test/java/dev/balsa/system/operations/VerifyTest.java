@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import picocli.CommandLine;
 
 /** Tests that {@code balsa verify} checks an existing cluster, injects faults only if allowed, and cleans up. */
-@Tag("long")
+@Tag("full")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class VerifyTest {
     private static final Path HOME = Path.of("target/clusters/verify").toAbsolutePath();
@@ -64,7 +64,6 @@ class VerifyTest {
     }
 
     @Test
-    @Tag("full")
     void verifiesWithoutFaultsWhenInjectionIsDisabled() throws Exception {
         try (ProcessCluster cluster = ProcessCluster.in(HOME.resolve("off"), 1, List.of())) {
             cluster.up();

@@ -15,6 +15,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * the broker's class path; {@code differential.first} and {@code differential.wire-seeds} select the seeds, and the
  * pattern {@code differential.sequences} the kinds of sequences.
  */
+@Tag("full")
 @EnabledIfSystemProperty(named = "kafka.classpath", matches = ".+", disabledReason = "run system-tests/differential")
 class WireDifferentialTest {
     private static final Path WORK = Path.of("target/wire-differential").toAbsolutePath();

@@ -1,0 +1,37 @@
+package dev.balsa.system;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.balsa.chaos.cluster.ProcessCluster;
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Three broker processes start on this machine, and keep records across a restart. This is the only cluster that {@code
+ * mvn verify} runs in real time, so it asserts nothing that depends on timing.
+ */
+class SmokeTest {
+    private static final String RECORDS = "one\ntwo\nthree\n";
+
+    @Test
+    void recordsSurviveARestartOfAllBrokers() throws Exception {
+        try (ProcessCluster cluster = ProcessCluster.in(Path.of("target/clusters/smoke").toAbsolutePath(), 3, List.of())
+                .commandTimeout(Duration.ofMinutes(10))) {
+            cluster.up();
+            cluster.balsa("topic", "create", "smoke").expectSuccess();
+            cluster.balsa(new ByteArrayInputStream(RECORDS.getBytes(StandardCharsets.UTF_8)), "produce", "smoke")
+                    .expectSuccess();
+
+            cluster.killAll();
+            cluster.up();
+
+            assertEquals(
+                    RECORDS,
+                    cluster.balsa("consume", "smoke", "--from", "earliest", "--until-end").expectSuccess().output());
+        }
+    }
+}
