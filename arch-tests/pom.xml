@@ -13,6 +13,11 @@
   <artifactId>balsa-arch-tests</artifactId>
   <name>Balsa arch-tests: rules on structure and source</name>
 
+  <properties>
+    <!-- Each JVM would read all of the product's classes, which takes longer than the tests. -->
+    <balsa.test.forks>1</balsa.test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.balsa</groupId>

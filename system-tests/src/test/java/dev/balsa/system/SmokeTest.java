@@ -19,7 +19,8 @@ class SmokeTest {
 
     @Test
     void recordsSurviveARestartOfAllBrokers() throws Exception {
-        try (ProcessCluster cluster = ProcessCluster.in(Path.of("target/clusters/smoke").toAbsolutePath(), 3, List.of())
+        try (ProcessCluster cluster = ProcessCluster.in(
+                        Path.of("target/clusters/smoke").toAbsolutePath(), 3, List.of())
                 .commandTimeout(Duration.ofMinutes(10))) {
             cluster.up();
             cluster.balsa("topic", "create", "smoke").expectSuccess();
@@ -31,7 +32,9 @@ class SmokeTest {
 
             assertEquals(
                     RECORDS,
-                    cluster.balsa("consume", "smoke", "--from", "earliest", "--until-end").expectSuccess().output());
+                    cluster.balsa("consume", "smoke", "--from", "earliest", "--until-end")
+                            .expectSuccess()
+                            .output());
         }
     }
 }

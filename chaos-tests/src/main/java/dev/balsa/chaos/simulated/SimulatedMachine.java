@@ -102,7 +102,8 @@ final class SimulatedMachine {
     private boolean isCutPending;
     private @Nullable String fatal;
 
-    SimulatedMachine(SimulatedWorld world, SimulatedNetwork network, int id, int controllers, ExitListener exitListener) {
+    SimulatedMachine(
+            SimulatedWorld world, SimulatedNetwork network, int id, int controllers, ExitListener exitListener) {
         this(world, network, id, 0, controllers, exitListener);
     }
 

@@ -116,7 +116,9 @@ public final class ProveMutants {
 
     private void prove() throws Exception {
         for (ChaosMutant mutant : ChaosMutants.all()) {
-            if (isWanted(mutant.name()) && (mutant.test() != null || !mutant.isSimulated()) && part.takesNext(mutant.test() == null)) {
+            if (isWanted(mutant.name())
+                    && (mutant.test() != null || !mutant.isSimulated())
+                    && part.takesNext(mutant.test() == null)) {
                 Path classes = compiled(mutant);
                 if (mutant.test() != null) {
                     isProven &= row(mutant, mutant.test(), classes);

@@ -46,10 +46,16 @@ class ClusterHealthTest {
 
         GetClusterResponse health = assertProblem("BROKER_UNREACHABLE", 3);
         assertEquals(0, health.getBrokers(2).getLeaders());
-        assertEquals(List.of("single"), health.getLeaderlessList().stream().map(TopicPartition::getTopic).toList());
-        cluster.await("the metadata names no dead leader", () -> cluster.via(1).metadata().getTopicsList().stream()
-                .flatMap(topic -> topic.getPartitionsList().stream())
-                .noneMatch(partition -> partition.getLeader().getLeaderId() == 3));
+        assertEquals(
+                List.of("single"),
+                health.getLeaderlessList().stream()
+                        .map(TopicPartition::getTopic)
+                        .toList());
+        cluster.await(
+                "the metadata names no dead leader",
+                () -> cluster.via(1).metadata().getTopicsList().stream()
+                        .flatMap(topic -> topic.getPartitionsList().stream())
+                        .noneMatch(partition -> partition.getLeader().getLeaderId() == 3));
     }
 
     @Test
@@ -64,7 +70,9 @@ class ClusterHealthTest {
         }
         for (int i = 0; i < 3; i++) {
             var _ = PartitionServiceGrpc.newBlockingStub(cluster.via(1).channel())
-                    .transferLeadership(TransferLeadershipRequest.newBuilder().setTarget(partition("t", 0)).build());
+                    .transferLeadership(TransferLeadershipRequest.newBuilder()
+                            .setTarget(partition("t", 0))
+                            .build());
             assertEquals(List.of(), cluster.via(1).health().getLeaderlessList());
             cluster.awaitHealthy();
         }
@@ -84,10 +92,15 @@ class ClusterHealthTest {
         cluster.broker(3).freeze();
 
         GetClusterResponse health = assertProblem("NO_CONTROLLER", -1);
-        assertEquals(List.of(true, false, false), health.getBrokersList().stream().map(ClusterBroker::getAlive).toList());
+        assertEquals(
+                List.of(true, false, false),
+                health.getBrokersList().stream().map(ClusterBroker::getAlive).toList());
         assertEquals(List.of(partition("t", 0)), health.getLeaderlessList());
         GetTopicResponse stale = TopicServiceGrpc.newBlockingStub(cluster.via(1).channel())
-                .getTopic(GetTopicRequest.newBuilder().setName("t").setAllowStale(true).build());
+                .getTopic(GetTopicRequest.newBuilder()
+                        .setName("t")
+                        .setAllowStale(true)
+                        .build());
         assertEquals(3, stale.getReplicationFactor());
     }
 
@@ -112,7 +125,9 @@ class ClusterHealthTest {
         PartitionReplication partition = replication();
         assertEquals(
                 List.of("IN_SYNC", "IN_SYNC", "UNREACHABLE"),
-                partition.getReplicasList().stream().map(ReplicaProgress::getState).toList());
+                partition.getReplicasList().stream()
+                        .map(ReplicaProgress::getState)
+                        .toList());
         assertEquals(offset + 1, partition.getHighWatermark());
     }
 
@@ -121,7 +136,9 @@ class ClusterHealthTest {
         start();
         cluster.via(1).createTopic("single", 3, 1);
         cluster.awaitHealthy();
-        List<Integer> leaders = IntStream.range(0, 3).mapToObj(number -> cluster.via(1).leader("single", number)).toList();
+        List<Integer> leaders = IntStream.range(0, 3)
+                .mapToObj(number -> cluster.via(1).leader("single", number))
+                .toList();
         int controller = cluster.via(1).health().getControllerId();
         int isolated = controller % 3 + 1;
         int delayed = isolated % 3 + 1;
@@ -133,7 +150,9 @@ class ClusterHealthTest {
 
         PartitionWriteResult rejected = cluster.via(delayed).tryProduce("single", leaders.indexOf(delayed), "late");
         assertEquals("UNKNOWN_TOPIC", rejected.getError().getReason());
-        assertTrue(cluster.via(isolated).tryProduce("single", leaders.indexOf(isolated), "late").hasAppended());
+        assertTrue(cluster.via(isolated)
+                .tryProduce("single", leaders.indexOf(isolated), "late")
+                .hasAppended());
         assertFalse(cluster.via(controller).health().getHealthy());
         assertFalse(cluster.via(isolated).health().getHealthy());
     }
@@ -144,7 +163,9 @@ class ClusterHealthTest {
         cluster.kill(3);
         cluster.broker(3).wipe();
         cluster.start(3);
-        cluster.await("broker 1 reports a healthy cluster", () -> cluster.via(1).health().getHealthy());
+        cluster.await(
+                "broker 1 reports a healthy cluster",
+                () -> cluster.via(1).health().getHealthy());
 
         cluster.kill(1);
 
@@ -168,7 +189,8 @@ class ClusterHealthTest {
 
     private PartitionReplication replication() {
         return ClusterServiceGrpc.newBlockingStub(cluster.via(1).channel())
-                .describeReplication(DescribeReplicationRequest.newBuilder().setTopic("t").build())
+                .describeReplication(
+                        DescribeReplicationRequest.newBuilder().setTopic("t").build())
                 .getPartitions(0);
     }
 }

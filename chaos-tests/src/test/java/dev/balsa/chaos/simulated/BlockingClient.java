@@ -42,6 +42,7 @@ import dev.balsa.proto.v1.PartitionWriteResult;
 import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ReassignPartitionRequest;
+import dev.balsa.proto.v1.Record;
 import dev.balsa.proto.v1.RecordList;
 import dev.balsa.proto.v1.RecoverClusterRequest;
 import dev.balsa.proto.v1.RecoverClusterResponse;
@@ -49,7 +50,6 @@ import dev.balsa.proto.v1.ReplicaStatus;
 import dev.balsa.proto.v1.TopicPartition;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransferLeadershipRequest;
-import dev.balsa.proto.v1.Record;
 import dev.balsa.simulation.engine.InvariantViolation;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
@@ -77,12 +77,16 @@ public final class BlockingClient {
     }
 
     public static TopicPartition partition(String topic, int partition) {
-        return TopicPartition.newBuilder().setTopic(topic).setPartition(partition).build();
+        return TopicPartition.newBuilder()
+                .setTopic(topic)
+                .setPartition(partition)
+                .build();
     }
 
     /** Asserts that the request fails, and returns the reason, such as {@code NOT_LEADER}. */
     public static String failureOf(Runnable request) {
-        return FailedCall.of(assertThrows(StatusRuntimeException.class, request::run)).reason();
+        return FailedCall.of(assertThrows(StatusRuntimeException.class, request::run))
+                .reason();
     }
 
     // ---- the cluster ----
@@ -240,7 +244,8 @@ public final class BlockingClient {
                 assertNotEquals(0, fetched.getData().getRecords().getRecordsCount(), fetched::toString);
                 for (Record record : fetched.getData().getRecords().getRecordsList()) {
                     if (record.getOffset() != offset++) {
-                        throw new InvariantViolation("dense-offsets", "Expected offset " + (offset - 1) + ": " + record);
+                        throw new InvariantViolation(
+                                "dense-offsets", "Expected offset " + (offset - 1) + ": " + record);
                     }
                     values.add(record.getValue().toStringUtf8());
                 }
@@ -265,8 +270,9 @@ public final class BlockingClient {
                 .addPartitions(query.setTarget(partition(topic, partition)))
                 .build();
         return cluster.retry(() -> {
-            ListedOffset listed =
-                    FetchServiceGrpc.newBlockingStub(channel).listOffsets(request).getOffsets(0);
+            ListedOffset listed = FetchServiceGrpc.newBlockingStub(channel)
+                    .listOffsets(request)
+                    .getOffsets(0);
             assertTrue(listed.hasOffset(), listed::toString);
             return listed.getOffset();
         });
@@ -290,15 +296,20 @@ public final class BlockingClient {
                         .setOffset(offset))
                 .build();
         cluster.eventually(() -> {
-            CommitOffsetsResponse response = OffsetServiceGrpc.newBlockingStub(channel).commitOffsets(request);
+            CommitOffsetsResponse response =
+                    OffsetServiceGrpc.newBlockingStub(channel).commitOffsets(request);
             assertFalse(response.getOffsets(0).hasError(), response::toString);
         });
     }
 
     /** Returns the group's committed offset, or -1 if it has none. Retries until there is a coordinator. */
     public long committed(String group, String topic, int partition) {
-        FetchOffsetsRequest request = FetchOffsetsRequest.newBuilder().setGroup(group).build();
-        return cluster.retry(() -> OffsetServiceGrpc.newBlockingStub(channel).fetchOffsets(request)).getOffsetsList().stream()
+        FetchOffsetsRequest request =
+                FetchOffsetsRequest.newBuilder().setGroup(group).build();
+        return cluster
+                .retry(() -> OffsetServiceGrpc.newBlockingStub(channel).fetchOffsets(request))
+                .getOffsetsList()
+                .stream()
                 .filter(committed -> committed.getTarget().equals(partition(topic, partition)))
                 .mapToLong(committed -> committed.getOffset())
                 .findFirst()

@@ -44,7 +44,11 @@ public final class ScriptedCluster {
         network = new SimulatedNetwork(world);
         for (int id = 1; id <= size; id++) {
             SimulatedMachine machine = new SimulatedMachine(
-                    world, network, id, controllers, (exited, reason) -> broker(exited.id()).onExit(reason));
+                    world,
+                    network,
+                    id,
+                    controllers,
+                    (exited, reason) -> broker(exited.id()).onExit(reason));
             brokers.add(new ScriptedBroker(this, machine, new BlockingChannel(network, machine.host())));
         }
         // Scenarios choose their faults by which broker leads, so a leadership must not move by itself.
@@ -79,7 +83,10 @@ public final class ScriptedCluster {
 
     /** Returns the ids of the brokers that have a process, in ascending order. */
     public List<Integer> running() {
-        return brokers.stream().filter(ScriptedBroker::isRunning).map(ScriptedBroker::id).toList();
+        return brokers.stream()
+                .filter(ScriptedBroker::isRunning)
+                .map(ScriptedBroker::id)
+                .toList();
     }
 
     // ---- processes ----
@@ -152,7 +159,8 @@ public final class ScriptedCluster {
 
     /** Waits until every running broker reports a cluster without problems. */
     public void awaitHealthy() {
-        eventually(() -> running().forEach(id -> assertEquals(List.of(), via(id).health().getProblemsList())));
+        eventually(() ->
+                running().forEach(id -> assertEquals(List.of(), via(id).health().getProblemsList())));
     }
 
     /** As {@link #eventually(Runnable)}, for a condition. */

@@ -44,7 +44,9 @@ class ScriptedClusterTest {
     void exitOfABrokerFailsTheScenarioUnlessItIsExpected() {
         ScriptedCluster cluster = new ScriptedCluster(1, 1).option("election.timeout.ms", "soon");
 
-        assertEquals("unexpected-exit", assertThrows(InvariantViolation.class, cluster::startAll).invariant());
+        assertEquals(
+                "unexpected-exit",
+                assertThrows(InvariantViolation.class, cluster::startAll).invariant());
 
         String reason = cluster.broker(1).exitsAfter(cluster.broker(1)::launch);
         assertTrue(reason.contains("election.timeout.ms"), reason);
