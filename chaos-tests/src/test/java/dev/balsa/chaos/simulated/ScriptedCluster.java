@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * A simulated cluster that a test drives step by step: it sends requests, injects faults, advances the time and asserts.
+ * A simulated cluster that a test drives step by step: it sends requests, injects faults and advances the time.
  *
  * <p>The brokers run the real code on the test's thread. Simulated time passes only inside a request, {@link #advance}
  * or a wait, so a scenario has the same result on any machine. {@code -Dseed=N} selects other latencies, election
