@@ -51,7 +51,10 @@ class JournalClassifierTest {
                 "Classifier: %d images: %d torn, %d corrupt, %d intact, of them %d undecidable%n",
                 IMAGES * MUTATIONS, torn, corrupt, intact, undecidable);
         assertTrue(torn > 1000 && corrupt > 1000 && intact > 1000, "every classification must be exercised");
-        assertTrue(undecidable > 100 && undecidable < IMAGES * MUTATIONS / 4, "the undecidable case of decision D3");
+        // See "Ambiguous cases" in docs/reference/storage-format.md.
+        assertTrue(
+                undecidable > 100 && undecidable < IMAGES * MUTATIONS / 4,
+                "a frame that is lost entirely, and so looks unwritten, must occur but not dominate");
     }
 
     /** Checks random mutations of one seed's crash image. */
