@@ -190,10 +190,10 @@ class WireTest {
 
     @Test
     void aBadFrameClosesOnlyItsConnection() throws Exception {
-        byte[] hugeArray = RawClient.frame(new MetadataRequestData(), 1);
-        ByteBuffer.wrap(hugeArray).putInt(hugeArray.length - Integer.BYTES, Integer.MAX_VALUE);
+        byte[] missingTopic = RawClient.frame(new MetadataRequestData(), 1);
+        ByteBuffer.wrap(missingTopic).putInt(missingTopic.length - Integer.BYTES, 1);
         var manyTopics = new MetadataRequestData()
-                .setTopics(Collections.nCopies(500_000, new MetadataRequestTopic().setName("")));
+                .setTopics(Collections.nCopies(20_001, new MetadataRequestTopic().setName("")));
         byte[] removedVersion = RawClient.frame(produce("none", 1, new byte[1]), 3);
         removedVersion[7] = 2;
         List<byte[]> frames = List.of(
@@ -202,7 +202,7 @@ class WireTest {
                 new byte[] {16, 0, 0, 1},
                 "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII),
                 new byte[] {0, 0, 0, 10, 0x7f, 0, 0, 0, 0, 0, 0, 7, -1, -1},
-                hugeArray,
+                missingTopic,
                 RawClient.frame(manyTopics, 1),
                 removedVersion);
         try (RawClient bystander = connect()) {

@@ -57,7 +57,7 @@ public final class ClientListeners {
     private static final long KEEP_ALIVE_SECONDS = 20;
     private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 10;
 
-    /** Cancelled calls are normal; thousands a second are an attack (CVE-2023-44487). */
+    /** Limits the calls that a connection may cancel within the window below. Normal clients stay far below it. */
     private static final int MAX_RESETS = 1_000;
 
     private static final int RESET_WINDOW_SECONDS = 10;

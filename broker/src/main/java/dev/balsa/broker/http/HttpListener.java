@@ -108,10 +108,7 @@ public final class HttpListener {
         return new HttpListener(server);
     }
 
-    /**
-     * Jetty 12.1 shortens the timeout of open connections only, which misses those that it has accepted but not yet
-     * opened.
-     */
+    /** While the limit is reached, both the connector and its connections have the short idle timeout. */
     private static NetworkConnectionLimit connectionLimit(Server server, ServerConnector connector) {
         NetworkConnectionLimit connections = new NetworkConnectionLimit(MAX_CONNECTIONS, server) {
             @Override

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 /** Compiles a client's regular expression. RE2 matches in linear time. */
 public final class NamePattern {
     private static final int MAX_CHARS = 1_000;
-    /** The matcher recurses once per instruction of the program, in which repetitions are expanded. */
+    /** Limits the instructions of the compiled program. */
     private static final int MAX_STEPS = 1_000;
 
     private NamePattern() {}
@@ -43,10 +43,7 @@ public final class NamePattern {
         }
     }
 
-    /**
-     * Bounds the program size before compiling, since counted repetitions are expanded. Overestimates by treating all
-     * groups as nested.
-     */
+    /** Rejects a pattern by its estimated size. The estimate is deliberately high. */
     private static void checkExpansion(String pattern) {
         double size = pattern.length();
         double factor = 1;

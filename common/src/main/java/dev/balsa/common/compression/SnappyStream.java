@@ -7,8 +7,8 @@ import java.util.Arrays;
 import org.xerial.snappy.Snappy;
 
 /**
- * Decodes snappy-java block streams, or one raw block if the header is absent. The library's own stream is unsafe here
- * because it allocates a block's declared size without validating it.
+ * Decodes snappy-java block streams, or one raw block if the header is absent. It enforces Balsa's size limits, so do
+ * not replace it with the library's own stream.
  */
 final class SnappyStream extends BlockStream {
     /** A single block exceeds {@link RecordBatch#MAX_PAYLOAD_BYTES}. */
@@ -69,13 +69,7 @@ final class SnappyStream extends BlockStream {
         int at = in.position();
         in.position(at + blockBytes);
         int claimedBytes = Snappy.uncompressedLength(compressed, at, blockBytes);
-        if (claimedBytes < 0 || claimedBytes > (long) blockBytes * MAX_BLOCK_RATIO) {
-            throw new IOException(
-                    "a block of " + blockBytes + " bytes declares an uncompressed size of " + claimedBytes);
-        }
-        if (claimedBytes > RecordBatch.MAX_PAYLOAD_BYTES) {
-            throw new BlockTooLargeException();
-        }
+        checkDeclaredSize(blockBytes, claimedBytes);
         if (claimedBytes <= maxBytes) {
             return Snappy.uncompress(compressed, at, blockBytes, target, start);
         }
@@ -84,5 +78,16 @@ final class SnappyStream extends BlockStream {
         }
         setPending(block, 0, Snappy.uncompress(compressed, at, blockBytes, block, 0));
         return 0;
+    }
+
+    /** Applies Balsa's limits, whichever version of the library an application uses. */
+    static void checkDeclaredSize(int blockBytes, int claimedBytes) throws IOException {
+        if (claimedBytes < 0 || claimedBytes > (long) blockBytes * MAX_BLOCK_RATIO) {
+            throw new IOException(
+                    "a block of " + blockBytes + " bytes declares an uncompressed size of " + claimedBytes);
+        }
+        if (claimedBytes > RecordBatch.MAX_PAYLOAD_BYTES) {
+            throw new BlockTooLargeException();
+        }
     }
 }

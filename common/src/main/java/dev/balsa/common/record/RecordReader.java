@@ -247,7 +247,7 @@ public final class RecordReader implements AutoCloseable {
 
     private int readHeaderCount() throws InvalidBatchException {
         int count = Varints.readInt(payload);
-        // A header takes at least two bytes. Without this check, a forged count could allocate a list of two billion.
+        // A header takes at least two bytes.
         if (count < 0 || count > payload.remaining() / 2) {
             throw new InvalidBatchException(
                     Problem.RECORD,

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.xerial.snappy.Snappy;
 
-/** Tests round trips, Kafka interoperability and malicious payloads for every codec. */
+/** Tests round trips, Kafka interoperability and invalid payloads for every codec. */
 class CodecTest {
     private static final int LIMIT_BYTES = RecordBatch.MAX_PAYLOAD_BYTES;
 
@@ -124,21 +124,28 @@ class CodecTest {
         assertEquals(3 << 20, new Decompressor().decompress(type, bomb, 3 << 20).remaining());
     }
 
-    /** A block's declared size must be validated before allocating. */
+    /** Calls the check directly, because the library has a similar one that runs first. */
+    @Test
+    void limitsTheSizeOfASnappyBlock() throws Exception {
+        SnappyStream.checkDeclaredSize(3, 66);
+        assertThrows(IOException.class, () -> SnappyStream.checkDeclaredSize(3, 67));
+        SnappyStream.checkDeclaredSize(LIMIT_BYTES, LIMIT_BYTES);
+        assertThrows(
+                SnappyStream.BlockTooLargeException.class,
+                () -> SnappyStream.checkDeclaredSize(LIMIT_BYTES, LIMIT_BYTES + 1));
+    }
+
     @Test
     void validatesDeclaredSnappySize() throws Exception {
-        byte[] tiny = Snappy.compress(new byte[4]);
-        // A raw block starts with its length. Declare 2^27 bytes for a tiny payload.
-        byte[] forged = new byte[tiny.length + 3];
-        forged[0] = forged[1] = forged[2] = (byte) 0x80;
-        forged[3] = 0x40;
-        System.arraycopy(tiny, 1, forged, 4, tiny.length - 1);
+        byte[] tiny = Snappy.compress(new byte[1]);
+        byte[] wrong = tiny.clone();
+        wrong[0] = 100;
         InvalidBatchException rejected = assertThrows(
                 InvalidBatchException.class,
-                () -> new Decompressor().decompress(CompressionType.SNAPPY, ByteBuffer.wrap(forged), LIMIT_BYTES));
+                () -> new Decompressor().decompress(CompressionType.SNAPPY, ByteBuffer.wrap(wrong), LIMIT_BYTES));
         assertEquals(Problem.COMPRESSION, rejected.problem());
         assertEquals(
-                ByteBuffer.allocate(4),
+                ByteBuffer.allocate(1),
                 new Decompressor().decompress(CompressionType.SNAPPY, ByteBuffer.wrap(tiny), LIMIT_BYTES));
     }
 

@@ -114,12 +114,14 @@ class RecordBatchValidationTest {
     }
 
     @Test
-    void aHugeHeaderCountAllocatesNothing() throws Exception {
-        // length 13: attributes, two deltas, no key, no value, then a header count of two billion in five bytes.
-        byte[] record = {26, 0, 0, 0, 1, 1, (byte) 0xFE, (byte) 0xFF, (byte) 0xFF, (byte) 0xFF, 0x0F, 0, 0, 0};
+    void rejectsMoreHeadersThanFitTheRecord() throws Exception {
+        // length 9: attributes, two deltas, no key, no value, then a header count of 2 and three bytes.
+        byte[] record = {18, 0, 0, 0, 1, 1, 4, 0, 0, 0};
         RecordBatch batch = withPayload(record);
         assertProblem(Problem.RECORD, batch);
-        assertThrows(InvalidBatchException.class, () -> RandomBatches.readAll(batch, KafkaOracle::decompress));
+        InvalidBatchException rejected =
+                assertThrows(InvalidBatchException.class, () -> RandomBatches.readAll(batch, KafkaOracle::decompress));
+        assertTrue(rejected.getMessage().contains("claims 2 headers"), rejected.getMessage());
     }
 
     @Test

@@ -24,7 +24,7 @@ final class SyntheticBatches {
 
     private static final int NONE = -1;
 
-    /** Clients that fetch in older versions have stalled or repeated records on compacted topics. */
+    /** For compatibility, clients that fetch in older versions may get a {@link #passedBatch} instead. */
     private static final int FIRST_VERSION_WITH_EMPTY_BATCHES = 11;
 
     private SyntheticBatches() {}

@@ -8,10 +8,7 @@ import org.apache.kafka.common.protocol.Readable;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads a request while limiting the objects that it creates. The generated decoders check lengths only against the
- * remaining bytes, and a few bytes can stand for an object of a hundred.
- */
+/** Reads a request while counting and limiting the objects that it creates, for the broker's memory budget. */
 public final class BoundedReader implements Readable {
     /** As many as a cluster has partitions. */
     private static final int MAX_ARRAY_LENGTH = 20_000;

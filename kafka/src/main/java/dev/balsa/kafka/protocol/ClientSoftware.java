@@ -27,7 +27,7 @@ public final class ClientSoftware {
         return isJava;
     }
 
-    /** Whether it is told to repeat an OffsetFetch by a disconnect. Consumers of librdkafka have stalled at startup. */
+    /** Whether it is told to repeat an OffsetFetch by a disconnect, which is a compatibility measure. */
     public boolean repeatsOffsetFetchByDisconnect() {
         return isLibrdkafka;
     }

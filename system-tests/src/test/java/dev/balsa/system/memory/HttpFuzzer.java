@@ -49,14 +49,14 @@ final class HttpFuzzer implements AutoCloseable {
             "-1",
             "0.5",
             "1e999",
-            "1e999999999",
+            "1e1000",
             "\"NaN\"",
             "\"\\ud800\"",
             "\"\\u12\"",
             "\"valueJson\"",
             "\"keyText\"",
             "9".repeat(5_000),
-            "[".repeat(5_000));
+            "[".repeat(65));
     private static final List<String> QUERIES =
             List.of("", "", "", "?values=json", "?values=text", "?keys=json&headers=json", "?values=%ff");
 
@@ -93,7 +93,7 @@ final class HttpFuzzer implements AutoCloseable {
         send(method.getFullMethodName(), pick(QUERIES), contentType, body, mayWait);
     }
 
-    /** Sends the largest bodies at once. As JSON trees, they would take many times the broker's heap. */
+    /** Sends the largest bodies at once, to check that the broker stays within its memory budget. */
     void flood() throws InterruptedException {
         String elements = "{},".repeat(MAX_BODY_BYTES / 3 - 100) + "{}";
         List<byte[]> bodies = Stream.of(

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 /** Converts a request from JSON to protobuf's binary encoding. The service checks the values, as it does for gRPC. */
 public final class RequestParser {
     private static final int BUFFER_BYTES = 32;
-    /** Bounds the digits and the exponent, since the cost of a {@link BigDecimal} grows with both. */
+    /** The accepted form of a number, which is ample for every numeric field. */
     private static final Pattern NUMBER = Pattern.compile("-?\\d{1,40}(\\.\\d{1,40})?([eE][+-]?\\d{1,3})?");
 
     private static final Set<String> NON_FINITE = Set.of("NaN", "Infinity", "-Infinity");

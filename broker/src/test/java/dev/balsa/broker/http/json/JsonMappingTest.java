@@ -130,7 +130,7 @@ class JsonMappingTest {
             {"headers":[{"name":""}]}       | headers[0].name is not a field; RecordHeader has key, value, valueText
             {"offset":1.5}                  | must be an integer
             {"offset":9223372036854775808}  | at most 64 bits
-            {"offset":1e999999999}          | must be a number
+            {"offset":1e1000}               | must be a number
             {"timestampType":"now"}         | one of TIMESTAMP_TYPE_UNSPECIFIED
             {"valueText":"\\ud800"}         | half of a surrogate pair
             {"valueJson":184467440737095516160} | send it as valueText

@@ -151,7 +151,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
 
     /** Closes the sockets without a graceful shutdown, like SIGKILL. */
     void kill() {
-        // Without a quiet period, a busy event loop can stop with its sockets open, and closing the server then hangs.
+        // The quiet period gives the event loops time to close their sockets.
         loops.group().shutdownGracefully(200, 1_000, TimeUnit.MILLISECONDS).awaitUninterruptibly();
         try {
             close();

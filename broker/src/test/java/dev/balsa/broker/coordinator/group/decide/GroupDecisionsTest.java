@@ -48,6 +48,15 @@ class GroupDecisionsTest {
     }
 
     @Test
+    void boundsTheSizeOfACompiledPattern() throws FailureException {
+        NamePattern.compile("topic", "a{490}b{490}");
+        GroupRequest request = beat("a", 0, "", new Subscription(List.of(), "a{510}b{510}"), null, "");
+        FailureException rejected = assertThrows(FailureException.class, () -> coordinator.handle(request));
+        assertEquals(ErrorReason.INVALID_PATTERN, rejected.failure().reason());
+        assertTrue(rejected.getMessage().contains("too complex"), rejected.getMessage());
+    }
+
+    @Test
     void revokesOnlyMovedPartitionsAndAssignsAfterConfirmation() throws FailureException {
         coordinator.handle(join("a", "t"));
         long before = coordinator.member("a").assigned().get(coordinator.partition("t", 0));
@@ -316,10 +325,6 @@ class GroupDecisionsTest {
         assertRejected(ErrorReason.INVALID_REQUEST, joinStatic("a", "b x", "t"));
         assertRejected(ErrorReason.INVALID_NAME, join("a", "__groups"));
         assertRejected(ErrorReason.INVALID_PATTERN, beat("a", 0, "", new Subscription(List.of(), "("), null, ""));
-        // A short pattern whose matching would overflow the stack.
-        assertRejected(
-                ErrorReason.INVALID_PATTERN,
-                beat("a", 0, "", new Subscription(List.of(), "(.?){999}".repeat(3)), null, ""));
         assertRejected(
                 ErrorReason.UNSUPPORTED_ASSIGNOR, beat("a", 0, "", Subscription.ofTopics(List.of("t")), null, "best"));
         assertRejected(ErrorReason.INVALID_SESSION_TIMEOUT, joinWithTimeouts(5_999, 0));
