@@ -152,7 +152,7 @@ public final class Node implements AutoCloseable {
     }
 
     /** Returns why there is no broker yet; empty if there is one. */
-    String waitingFor() {
+    public String waitingFor() {
         return waitingFor;
     }
 

@@ -1,15 +1,10 @@
 package dev.balsa.broker.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.log.Provisioning;
-import dev.balsa.log.entry.EntryFrame;
 import dev.balsa.log.io.NioFileIo;
-import dev.balsa.log.io.ReadOnlyFileIo;
-import dev.balsa.log.store.StoreInspection;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,10 +19,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** Data directories that are restored from older copies. Broker 2 is restored, 1 is the witness, and 3 lags. */
+/**
+ * The rollback scenario that depends on the state of a real connection; the others run in the cluster simulator. Broker
+ * 2 is restored from an older copy, 1 is the witness, and 3 lags.
+ */
 @Tag("full")
 class RollbackTest {
     @TempDir
@@ -52,19 +48,6 @@ class RollbackTest {
     }
 
     @Test
-    void restoredNodeWaitsForTheWitnessAlthoughItReachesAMajority() throws Exception {
-        restoreWhileThirdLags();
-        brokers.start(3);
-        brokers.option("rollback.check.timeout.ms", "600000");
-        Node restored = brokers.launch(2, brokers.options(2), new NioFileIo());
-        await().during(Duration.ofSeconds(1))
-                .until(() -> restored.waitingFor().contains("{1=[127.0.0.1:" + brokers.peerPort(1) + "]}"));
-        brokers.start(1);
-
-        assertNothingIsLost();
-    }
-
-    @Test
     void restoredNodeWaitsForAWitnessThatIsConnectedButSlow() throws Exception {
         restoreWhileThirdLags();
         Node witness = brokers.start(1);
@@ -76,85 +59,6 @@ class RollbackTest {
         brokers.start(3);
 
         assertNothingIsLost();
-    }
-
-    @Test
-    void restoredNodeThatRanAloneIsEvictedWhenTheWitnessReturns() throws Exception {
-        restoreWhileThirdLags();
-        brokers.start(2);
-        brokers.start(1);
-        brokers.start(3);
-
-        assertNothingIsLost();
-    }
-
-    @Test
-    void peerLearnsFromTheWitnessAndDetectsTheRollbackAlone() throws Exception {
-        restoreWhileThirdLags();
-        brokers.start(1);
-        brokers.start(3);
-        BrokerCalls.awaitReady(brokers);
-        brokers.stop(1);
-        brokers.start(2);
-        assertEquals(List.of("ROLLED_BACK"), quarantined(2));
-        brokers.start(1);
-
-        assertNothingIsLost();
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void lateWitnessReportsDivergenceAndKeepsItsRecords(boolean restoredNodeIsUp) throws Exception {
-        restoreWhileThirdLags();
-        brokers.start(2);
-        brokers.start(3);
-        produce(3, "fork");
-        if (!restoredNodeIsUp) {
-            brokers.stop(2);
-        }
-        Node witness = brokers.start(1);
-        assertEquals(List.of("DIVERGED"), quarantined(1));
-        assertEquals(1, witness.divergences().size());
-        if (!restoredNodeIsUp) {
-            brokers.start(2);
-        }
-        await().until(witness::isReady);
-        produce(1, "last");
-        assertEquals(List.of("first", "fork", "last"), values(1));
-        assertEquals(List.of(), quarantined(2));
-        assertEquals(List.of(), quarantined(3));
-
-        Path kept = provisioning(1).quarantined().getFirst().path();
-        StringBuilder payloads = new StringBuilder();
-        try (StoreInspection store = StoreInspection.open(new ReadOnlyFileIo(), kept)) {
-            store.entries(
-                    store.replicas().getLast(),
-                    entry -> payloads.append(StandardCharsets.ISO_8859_1.decode(EntryFrame.payload(entry))));
-        }
-        assertTrue(payloads.toString().contains("second"));
-        Files.move(kept, directory.resolve("reviewed"));
-        await().until(() -> witness.divergences().isEmpty());
-    }
-
-    @Test
-    void wholeClusterIsRestoredFromColdCopies() throws Exception {
-        brokers.runningIds().forEach(brokers::stop);
-        for (int id = 1; id <= 3; id++) {
-            backUp(id);
-        }
-        startAll();
-        produce(1, "second");
-        brokers.runningIds().forEach(brokers::stop);
-        for (int id = 1; id <= 3; id++) {
-            restore(id);
-        }
-        startAll();
-        produce(1, "last");
-
-        assertEquals(List.of("first", "last"), values(1));
-        for (int id = 1; id <= 3; id++) {
-            assertEquals(List.of(), quarantined(id));
-        }
     }
 
     private void assertNothingIsLost() throws IOException {

@@ -134,7 +134,11 @@ final class SimulatedMachine {
 
     /** Returns a stopped machine with this broker's id and an empty disk, configured with no address of the cluster. */
     SimulatedMachine emptyTwin() {
-        SimulatedMachine twin = new SimulatedMachine(world, network, id, Hosts.FIRST_COPY, controllers, (_, _) -> {});
+        return emptyTwin((_, _) -> {});
+    }
+
+    SimulatedMachine emptyTwin(ExitListener listener) {
+        SimulatedMachine twin = new SimulatedMachine(world, network, id, Hosts.FIRST_COPY, controllers, listener);
         twin.extraOptions.putAll(extraOptions);
         return twin;
     }
@@ -171,9 +175,13 @@ final class SimulatedMachine {
     /** As {@link #emptyTwin}, but with a crash-consistent copy of the disk. */
     SimulatedMachine copy() {
         SimulatedMachine copy = emptyTwin();
-        copy.disk = disk.afterPowerCut(random);
-        copy.state = state.crashed(Integer.MAX_VALUE);
+        copyDiskTo(copy);
         return copy;
+    }
+
+    void copyDiskTo(SimulatedMachine other) {
+        other.disk = disk.afterPowerCut(random);
+        other.state = state.crashed(Integer.MAX_VALUE);
     }
 
     /** Reports the broker's metadata after each event that changed it. */

@@ -29,12 +29,16 @@ public final class ScriptedBroker {
         return machine;
     }
 
-    BlockingClient client() {
+    public BlockingClient client() {
         return client;
     }
 
     public int id() {
         return machine.id();
+    }
+
+    public String peerAddress() {
+        return Hosts.peerListener(machine.host());
     }
 
     // ---- the process ----

@@ -111,6 +111,24 @@ public final class ScriptedCluster {
         Arrays.stream(ids).forEach(id -> broker(id).machine().kill());
     }
 
+    /**
+     * Returns a stopped broker with the same id and options, and an empty disk, on another machine. Its configuration
+     * names the twins of the controllers. It can reach this cluster, but this class's other methods do not cover it.
+     */
+    public ScriptedBroker emptyTwin(int id) {
+        SimulatedMachine machine = broker(id).machine().emptyTwin((_, reason) -> {
+            throw new InvariantViolation("unexpected-exit", "The twin of broker " + id + " exited: " + reason);
+        });
+        return new ScriptedBroker(this, machine, new BlockingChannel(network, machine.host()));
+    }
+
+    /** As {@link #emptyTwin}, but with a crash-consistent copy of the broker's disk. */
+    public ScriptedBroker copyOf(int id) {
+        ScriptedBroker copy = emptyTwin(id);
+        broker(id).machine().copyDiskTo(copy.machine());
+        return copy;
+    }
+
     // ---- the network between brokers; clients always reach every broker ----
 
     /** Drops the packets from one broker to another until {@link #heal}. The other direction still works. */

@@ -1,0 +1,122 @@
+package dev.balsa.chaos.scripted;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.balsa.chaos.simulated.ScriptedCluster;
+import dev.balsa.proto.v1.AddControllerRequest;
+import dev.balsa.proto.v1.ClusterBroker;
+import dev.balsa.proto.v1.ClusterServiceGrpc;
+import dev.balsa.proto.v1.DecommissionBrokerRequest;
+import dev.balsa.proto.v1.DescribeQuorumRequest;
+import dev.balsa.proto.v1.GetClusterResponse;
+import dev.balsa.proto.v1.MembershipServiceGrpc;
+import dev.balsa.proto.v1.QuorumReplica;
+import dev.balsa.proto.v1.RemoveControllerRequest;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Replaces every initial controller while all nodes keep their original {@code controller.quorum.voters}. */
+class ControllerReplacementTest {
+    private final ScriptedCluster cluster = new ScriptedCluster(4, 1).option("rollback.check.timeout.ms", "0");
+    private final RecoverySteps steps = new RecoverySteps(cluster);
+
+    @Test
+    void nodesFindTheClusterAfterAllInitialControllersHaveLeft() {
+        cluster.startAll();
+        awaitMembers(1, List.of(1, 2, 3, 4), List.of(1));
+        cluster.via(1).createTopic("t", 1, 1);
+        cluster.via(1).produce("t", 0, "first");
+
+        brokerMissesTheReplacementOfTheOnlyControllerThatItKnows();
+        controllerMissesItsOwnRemoval();
+        emptyDiskJoinsAlthoughItsConfigurationNamesOnlyADecommissionedNode();
+        deadBrokerLearnsOfItsDecommissionFromItsPeers();
+        idOfTheInitialControllerIsReused();
+
+        assertEquals(List.of("first"), cluster.via(1).values("t", 0));
+    }
+
+    private void brokerMissesTheReplacementOfTheOnlyControllerThatItKnows() {
+        cluster.kill(4);
+        addController(2);
+        removeController(1);
+        assertEquals("the broker was decommissioned", cluster.broker(1).exitsAfter(() -> decommission(1)));
+        assertStartIsRejected(1);
+        cluster.start(4);
+        awaitMembers(4, List.of(2, 3, 4), List.of(2));
+    }
+
+    private void controllerMissesItsOwnRemoval() {
+        addController(3);
+        addController(4);
+        awaitMembers(2, List.of(2, 3, 4), List.of(2, 3, 4));
+        cluster.kill(4);
+        removeController(4);
+        cluster.await("the quorum has two voters", () -> voterCount() == 2);
+        cluster.kill(2, 3);
+        cluster.start(2, 3, 4);
+        awaitMembers(4, List.of(2, 3, 4), List.of(2, 3));
+    }
+
+    private void emptyDiskJoinsAlthoughItsConfigurationNamesOnlyADecommissionedNode() {
+        cluster.kill(4);
+        steps.replace(4);
+        awaitMembers(4, List.of(2, 3, 4), List.of(2, 3));
+    }
+
+    private void deadBrokerLearnsOfItsDecommissionFromItsPeers() {
+        cluster.kill(4);
+        decommission(4);
+        awaitMembers(2, List.of(2, 3), List.of(2, 3));
+        assertStartIsRejected(4);
+    }
+
+    private void idOfTheInitialControllerIsReused() {
+        String voters = "2@" + cluster.broker(2).peerAddress() + ",3@" + cluster.broker(3).peerAddress();
+        cluster.broker(1).option("controller.quorum.voters", voters);
+        steps.replace(1);
+        awaitMembers(3, List.of(1, 2, 3), List.of(2, 3));
+    }
+
+    private void assertStartIsRejected(int id) {
+        String reason = cluster.broker(id).exitsAfter(cluster.broker(id)::launch);
+        assertTrue(reason.contains("ConfigException") && reason.contains("decommissioned"), reason);
+    }
+
+    private void awaitMembers(int via, List<Integer> brokers, List<Integer> controllers) {
+        cluster.eventually(() -> {
+            GetClusterResponse health = cluster.via(via).health();
+            assertEquals(List.of(), health.getProblemsList());
+            assertEquals(brokers, health.getBrokersList().stream().map(ClusterBroker::getId).toList());
+            assertEquals(
+                    controllers,
+                    health.getBrokersList().stream().filter(ClusterBroker::getControllerVoter).map(ClusterBroker::getId).toList());
+        });
+    }
+
+    private long voterCount() {
+        return ClusterServiceGrpc.newBlockingStub(cluster.via(2).channel())
+                .describeQuorum(DescribeQuorumRequest.getDefaultInstance())
+                .getReplicasList()
+                .stream()
+                .filter(QuorumReplica::getVoter)
+                .count();
+    }
+
+    private void addController(int id) {
+        cluster.eventually(() -> membership().addController(AddControllerRequest.newBuilder().setBrokerId(id).build()));
+    }
+
+    private void removeController(int id) {
+        cluster.eventually(() -> membership().removeController(RemoveControllerRequest.newBuilder().setBrokerId(id).build()));
+    }
+
+    private void decommission(int id) {
+        cluster.eventually(() -> membership().decommissionBroker(DecommissionBrokerRequest.newBuilder().setBrokerId(id).build()));
+    }
+
+    private MembershipServiceGrpc.MembershipServiceBlockingStub membership() {
+        return MembershipServiceGrpc.newBlockingStub(cluster.via(2).channel());
+    }
+}
