@@ -74,6 +74,11 @@ public final class ScriptedBroker {
         return machine.image();
     }
 
+    /** Returns the number of replicas that are not quiescent. */
+    public int awakeReplicas() {
+        return machine.awakeReplicas();
+    }
+
     /** Pauses the process as SIGSTOP does. */
     public void freeze() {
         machine.freeze();

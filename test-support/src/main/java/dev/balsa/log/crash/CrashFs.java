@@ -60,6 +60,7 @@ public final class CrashFs implements FileIo {
     private long cutAt = NEVER;
     private long limitBytes = Long.MAX_VALUE;
     private boolean isQuota;
+    private long maxUsableBytes = Long.MAX_VALUE;
     private @Nullable Path fullPath;
     private boolean ignoresForce;
     private @Nullable Path denied;
@@ -153,6 +154,11 @@ public final class CrashFs implements FileIo {
     /** Fills the disk, so that files can grow by only this much in total. */
     public synchronized void leaveFree(long bytes) {
         limitBytes = usedBytes() + bytes;
+    }
+
+    /** Caps the reported free space until the next kill or power cut. Writes still succeed, and deletes do not help. */
+    public synchronized void reportFree(long bytes) {
+        maxUsableBytes = bytes;
     }
 
     /** Like {@link #limitBytes}, but reported free space stays unlimited, as with a user quota. */
@@ -290,7 +296,9 @@ public final class CrashFs implements FileIo {
 
     @Override
     public synchronized long usableBytes(Path directory) {
-        return isQuota || limitBytes == Long.MAX_VALUE ? Long.MAX_VALUE : Math.max(0, limitBytes - usedBytes());
+        return isQuota || limitBytes == Long.MAX_VALUE
+                ? maxUsableBytes
+                : Math.clamp(limitBytes - usedBytes(), 0, maxUsableBytes);
     }
 
     /** Unlimited: a limit stands for the files of other programs. */
