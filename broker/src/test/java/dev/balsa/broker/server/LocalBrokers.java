@@ -18,8 +18,6 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +42,6 @@ public final class LocalBrokers implements AutoCloseable {
     private volatile long heapBytes = Runtime.getRuntime().maxMemory();
     private volatile Optional<ObjectStore> objectStore = Optional.empty();
     private final Map<String, String> overrides = new TreeMap<>();
-    private final Map<Integer, Duration> clockErrors = new ConcurrentHashMap<>();
     private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
     private final Map<Integer, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<String> fatal = new ConcurrentLinkedQueue<>();
@@ -111,11 +108,6 @@ public final class LocalBrokers implements AutoCloseable {
         return this;
     }
 
-    /** Sets how far a broker's wall clock is ahead, at once and for later starts. */
-    void setClockError(int id, Duration error) {
-        clockErrors.put(id, error);
-    }
-
     Map<String, String> options(int id) {
         Map<String, String> options = new TreeMap<>(Map.of(
                 disks == 1 ? "log.dir" : "log.dirs",
@@ -172,12 +164,11 @@ public final class LocalBrokers implements AutoCloseable {
     /** Starts a node without waiting for it. */
     Node launch(int id, Map<String, String> options, FileIo files) throws IOException, ConfigException {
         BrokerDependencies system = BrokerDependencies.system();
-        InstantSource wallClock = () -> Instant.now().plus(clockErrors.getOrDefault(id, Duration.ZERO));
         Node node = Node.start(
                 BrokerSettings.of(new ConfigReader().overrides(options).read()),
                 new BrokerDependencies(
                         system.clock(),
-                        wallClock,
+                        system.wallClock(),
                         system.seeds(),
                         files,
                         system.ids(),

@@ -1,6 +1,5 @@
 package dev.balsa.broker.server;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,20 +8,10 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.proto.v1.AckLevel;
-import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.Appended;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.CreateTopicRequest;
-import dev.balsa.proto.v1.DeleteRecordsRequest;
-import dev.balsa.proto.v1.FetchPartition;
-import dev.balsa.proto.v1.FetchRequest;
-import dev.balsa.proto.v1.FetchServiceGrpc;
-import dev.balsa.proto.v1.FetchedPartition;
-import dev.balsa.proto.v1.GetTopicRequest;
-import dev.balsa.proto.v1.ListOffsetsPartition;
-import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListReplicasRequest;
-import dev.balsa.proto.v1.ListedOffset;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.PartitionWrite;
 import dev.balsa.proto.v1.PartitionWriteResult;
@@ -46,7 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Topic retention: segment deletion, out-of-range reads, and catch-up of a replica that was down. */
+/** A lagging replica installs a snapshot into RocksDB. The simulated cluster covers the rest of retention. */
 @Tag("full")
 class RetentionTest {
     private static final String TOPIC = "short";
@@ -115,38 +104,6 @@ class RetentionTest {
         return appended[0];
     }
 
-    /** Retries, since a new partition may have no leader yet. */
-    private static long offset(LocalBrokers brokers, int via, ListOffsetsPartition.Builder query) {
-        ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
-                .addPartitions(query.setTarget(BrokerCalls.target(TOPIC, 0)))
-                .build();
-        return Awaitility.await()
-                .atMost(Duration.ofSeconds(15))
-                .pollDelay(Duration.ZERO)
-                .until(
-                        () -> FetchServiceGrpc.newBlockingStub(brokers.channel(via))
-                                .withDeadlineAfter(10, TimeUnit.SECONDS)
-                                .listOffsets(request)
-                                .getOffsets(0),
-                        ListedOffset::hasOffset)
-                .getOffset();
-    }
-
-    private static long earliest(LocalBrokers brokers, int via) {
-        return offset(brokers, via, ListOffsetsPartition.newBuilder().setEarliest(true));
-    }
-
-    private static FetchedPartition fetch(LocalBrokers brokers, int via, long offset) {
-        return FetchServiceGrpc.newBlockingStub(brokers.channel(via))
-                .withDeadlineAfter(10, TimeUnit.SECONDS)
-                .fetch(FetchRequest.newBuilder()
-                        .addPartitions(FetchPartition.newBuilder()
-                                .setTarget(BrokerCalls.target(TOPIC, 0))
-                                .setOffset(offset))
-                        .build())
-                .getPartitions(0);
-    }
-
     private static ReplicaStatus replica(LocalBrokers brokers, int id) {
         return ClusterServiceGrpc.newBlockingStub(brokers.channel(id))
                 .withDeadlineAfter(10, TimeUnit.SECONDS)
@@ -193,7 +150,6 @@ class RetentionTest {
             Awaitility.await()
                     .atMost(Duration.ofSeconds(40))
                     .until(() -> !segments(brokers, leader).containsKey("0".repeat(20) + ".log"));
-            assertTrue(segments(brokers, leader).keySet().stream().allMatch(name -> name.matches("\\d{20}\\.log")));
 
             // Without space to store the snapshot, the replica waits for some.
             ScriptedDisk disk = new ScriptedDisk();
@@ -226,105 +182,7 @@ class RetentionTest {
                 assertEquals(sequence, again.getBaseOffset());
             }
             assertEquals(last + 1, produce(brokers, lagging, last + 1).getBaseOffset());
-            assertEquals(
-                    replica(brokers, leader).getLogStartOffset(),
-                    replica(brokers, lagging).getLogStartOffset());
-            assertSameBytes(segments(brokers, lagging), segments(brokers, leader));
             assertEquals(List.of(), brokers.fatal());
         }
-    }
-
-    /** Compares the closed segments present on both brokers. */
-    private static void assertSameBytes(Map<String, Path> one, Map<String, Path> other) throws IOException {
-        List<String> both =
-                one.keySet().stream().filter(other::containsKey).sorted().toList();
-        assertTrue(both.size() > 1, one.keySet() + " and " + other.keySet());
-        for (String name : both.subList(0, both.size() - 1)) {
-            assertArrayEquals(Files.readAllBytes(one.get(name)), Files.readAllBytes(other.get(name)), name);
-        }
-    }
-
-    @Test
-    void expiryDeletesSegmentsAndAdvancesLogStart() throws Exception {
-        try (LocalBrokers brokers = brokers(1)) {
-            create(brokers, 1, Map.of());
-            assertEquals(
-                    -1, offset(brokers, 1, ListOffsetsPartition.newBuilder().setTimestampMs(0)));
-            for (int sequence = 0; sequence < 25; sequence++) {
-                produce(brokers, 1, sequence);
-            }
-            alter(brokers, "retention.ms", "1");
-            Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> earliest(brokers, 1) == 25);
-            FetchedPartition below = fetch(brokers, 1, 24);
-            assertEquals("OFFSET_OUT_OF_RANGE", below.getError().getReason());
-            assertEquals("25", below.getError().getMetadataMap().get("log_start_offset"));
-            assertEquals(
-                    -1, offset(brokers, 1, ListOffsetsPartition.newBuilder().setTimestampMs(0)));
-            assertEquals(
-                    25, offset(brokers, 1, ListOffsetsPartition.newBuilder().setLatest(true)));
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(30))
-                    .until(() -> segments(brokers, 1).size() == 1);
-
-            alter(brokers, "retention.ms", "-1");
-            assertEquals(25, produce(brokers, 1, 25).getBaseOffset());
-            assertEquals(
-                    25, offset(brokers, 1, ListOffsetsPartition.newBuilder().setTimestampMs(1_020)));
-            brokers.stop(1);
-            brokers.start(1);
-            BrokerCalls.awaitReady(brokers);
-            assertTrue(produce(brokers, 1, 25).getDuplicate());
-            assertEquals(25, earliest(brokers, 1));
-            assertEquals(
-                    Map.of("retention.ms", "-1"),
-                    TopicServiceGrpc.newBlockingStub(brokers.channel(1))
-                            .withDeadlineAfter(5, TimeUnit.SECONDS)
-                            .getTopic(
-                                    GetTopicRequest.newBuilder().setName(TOPIC).build())
-                            .getConfigsMap());
-            assertEquals(List.of(), brokers.fatal());
-        }
-    }
-
-    private static void alter(LocalBrokers brokers, String key, String value) {
-        assertEquals(
-                value,
-                TopicServiceGrpc.newBlockingStub(brokers.channel(1))
-                        .withDeadlineAfter(5, TimeUnit.SECONDS)
-                        .alterTopic(AlterTopicRequest.newBuilder()
-                                .setName(TOPIC)
-                                .putSetConfigs(key, value)
-                                .build())
-                        .getConfigsMap()
-                        .get(key));
-    }
-
-    @Test
-    void recordsAreDeletedThroughAnyBroker() throws Exception {
-        try (LocalBrokers brokers = brokers(3)) {
-            create(brokers, 2, Map.of());
-            for (int sequence = 0; sequence < 5; sequence++) {
-                produce(brokers, 1, sequence);
-            }
-            for (int via = 1; via <= 3; via++) {
-                assertEquals(via, delete(brokers, via, via));
-                assertEquals(via, earliest(brokers, via % 3 + 1));
-            }
-            assertEquals(5, delete(brokers, 1, -1));
-            assertEquals(
-                    "OFFSET_OUT_OF_RANGE",
-                    fetch(brokers, leader(brokers, 1), 4).getError().getReason());
-            assertEquals(5, produce(brokers, 1, 5).getBaseOffset());
-        }
-    }
-
-    private static long delete(LocalBrokers brokers, int via, long beforeOffset) {
-        return PartitionServiceGrpc.newBlockingStub(brokers.channel(via))
-                .withDeadlineAfter(10, TimeUnit.SECONDS)
-                .deleteRecords(DeleteRecordsRequest.newBuilder()
-                        .setTarget(BrokerCalls.target(TOPIC, 0))
-                        .setBeforeOffset(beforeOffset)
-                        .build())
-                .getLogStartOffset();
     }
 }

@@ -6,7 +6,6 @@ import com.google.protobuf.ByteString;
 import dev.balsa.broker.peer.protocol.GrpcErrors;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
-import dev.balsa.proto.v1.DescribeTransactionRequest;
 import dev.balsa.proto.v1.EndTransactionRequest;
 import dev.balsa.proto.v1.EndTransactionResponse;
 import dev.balsa.proto.v1.FetchConsistency;
@@ -30,7 +29,6 @@ import dev.balsa.proto.v1.ProducerSequence;
 import dev.balsa.proto.v1.Record;
 import dev.balsa.proto.v1.RecordList;
 import dev.balsa.proto.v1.TopicPartition;
-import dev.balsa.proto.v1.TransactionDescription;
 import dev.balsa.proto.v1.TransactionOutcome;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
 import dev.balsa.proto.v1.TransactionalProducer;
@@ -137,14 +135,6 @@ record TransactionCalls(LocalBrokers brokers, int via) {
 
     WriteTransactionResponse write(WriteTransactionRequest request) {
         return retry(() -> service().writeTransaction(request));
-    }
-
-    TransactionDescription describe(String id) {
-        return retry(() -> service()
-                        .describeTransaction(DescribeTransactionRequest.newBuilder()
-                                .setTransactionalId(id)
-                                .build()))
-                .getTransaction();
     }
 
     /** Waits until the partition has no open transaction, and returns its committed values. */
