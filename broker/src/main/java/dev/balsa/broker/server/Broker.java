@@ -176,7 +176,8 @@ public final class Broker implements AutoCloseable {
         return replication.host.awakeReplicas();
     }
 
-    Replicas replicas() {
+    /** The partition replicas of this broker, for inspection. */
+    public Replicas replicas() {
         return machines.replicas;
     }
 

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
 
 /** The objects of a simulated store. Fails the run as soon as a manifest names a missing or damaged object. */
 final class Bucket {
@@ -26,6 +27,9 @@ final class Bucket {
     /** A late write may bring a deleted manifest back for a while. */
     private final Set<String> deleted = new HashSet<>();
 
+    private BiPredicate<String, String> failingCalls = (_, _) -> false;
+    private boolean expectsDamage;
+
     Bucket(Coverage coverage) {
         this.coverage = coverage;
     }
@@ -37,6 +41,20 @@ final class Bucket {
 
     Coverage coverage() {
         return coverage;
+    }
+
+    /** Selects, by operation and key, the calls that fail for every machine. */
+    void fail(BiPredicate<String, String> calls) {
+        failingCalls = calls;
+    }
+
+    boolean fails(String operation, String key) {
+        return failingCalls.test(operation, key);
+    }
+
+    /** Stops verifying new manifests, which may inherit an object that a test has damaged. */
+    void expectDamage() {
+        expectsDamage = true;
     }
 
     static boolean isSegment(String key) {
@@ -57,7 +75,7 @@ final class Bucket {
         putUnchecked(key, bytes);
         if (isSegment(key)) {
             coverage.count(Coverage.Event.SEGMENTS_UPLOADED);
-        } else if (key.startsWith(ObjectKeys.MANIFESTS) && !deleted.contains(key)) {
+        } else if (key.startsWith(ObjectKeys.MANIFESTS) && !deleted.contains(key) && !expectsDamage) {
             manifests.put(key, verify(key));
         }
     }

@@ -172,7 +172,7 @@ final class FaultyStore implements ObjectStore {
         if (faults.contains(Fault.of(FaultKind.STORE_OUTAGE))) {
             bucket.coverage().count(Coverage.Event.STORE_FAULTS);
             throw unavailable();
-        } else if (strikes(FaultKind.STORE_ERRORS)) {
+        } else if (bucket.fails(operation, key) || strikes(FaultKind.STORE_ERRORS)) {
             throw unavailable();
         }
     }

@@ -31,13 +31,18 @@ public final class ScriptedCluster {
 
     private final SimulatedWorld world;
     private final SimulatedNetwork network;
-    private final Bucket bucket = new Bucket(new Coverage());
+    private final Bucket bucket;
     private final List<ScriptedBroker> brokers = new ArrayList<>();
+    private int otherClusters;
 
     /** Configures brokers 1 to {@code size}, of which the first {@code controllers} are controllers. Starts none. */
     public ScriptedCluster(int size, int controllers) {
+        this(size, controllers, Long.getLong("seed", 1), new Bucket(new Coverage()));
+    }
+
+    private ScriptedCluster(int size, int controllers, long seed, Bucket bucket) {
+        this.bucket = bucket;
         BrokerLogging.install();
-        long seed = Long.getLong("seed", 1);
         System.out.println("seed " + seed);
         EventQueue queue = new EventQueue(MAX_EVENTS);
         world = SimulatedWorld.of(seed, queue, new Trace(queue, null));
@@ -70,6 +75,21 @@ public final class ScriptedCluster {
     public ScriptedCluster withObjectStore() {
         brokers.forEach(broker -> broker.machine().connect(bucket));
         return this;
+    }
+
+    public ScriptedStore store() {
+        return new ScriptedStore(bucket);
+    }
+
+    /**
+     * Configures another cluster on the same object store, and starts none of its brokers. Its time begins at this
+     * cluster's, and then passes independently: either cluster stands still while the test drives the other one.
+     */
+    public ScriptedCluster otherCluster(int size) {
+        // With the same seed, it would choose the same cluster id.
+        ScriptedCluster other = new ScriptedCluster(size, size, 31 * world.seed() + 1_000L * ++otherClusters, bucket);
+        other.advance(elapsed());
+        return other.withObjectStore();
     }
 
     public ScriptedBroker broker(int id) {

@@ -1,0 +1,60 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.log.io.ObjectStore;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiPredicate;
+
+/** The object store of a {@link ScriptedCluster}. Its faults affect the brokers, but not the test's own access. */
+public final class ScriptedStore {
+    private final Bucket bucket;
+
+    ScriptedStore(Bucket bucket) {
+        this.bucket = bucket;
+    }
+
+    /**
+     * Fails the selected calls until {@link #heal}, in place of those selected before.
+     *
+     * @param calls receives the operation (get, head, list, put or delete) and the key; a copy is a put
+     */
+    public void fail(BiPredicate<String, String> calls) {
+        bucket.fail(calls);
+    }
+
+    public void failAll() {
+        fail((_, _) -> true);
+    }
+
+    public void heal() {
+        fail((_, _) -> false);
+    }
+
+    public ObjectStore objects() {
+        return bucket.objects();
+    }
+
+    /** Returns the keys with this prefix, in ascending order. */
+    public List<String> keys(String prefix) {
+        return List.copyOf(bucket.objects().contents(prefix).keySet());
+    }
+
+    public byte[] get(String key) {
+        return Objects.requireNonNull(bucket.objects().contents(key).get(key), key).clone();
+    }
+
+    public void put(String key, byte[] bytes) {
+        bucket.putUnchecked(key, bytes);
+    }
+
+    /** Flips a bit of an object. */
+    public void corrupt(String key, int position) {
+        bucket.expectDamage();
+        bucket.objects().corrupt(key, position);
+    }
+
+    public void lose(String key) {
+        bucket.expectDamage();
+        bucket.objects().lose(key);
+    }
+}
