@@ -7,7 +7,6 @@ import dev.balsa.broker.partition.PartitionReplica;
 import dev.balsa.broker.partition.common.TieringStatus;
 import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.CreateTopicRequest;
-import dev.balsa.proto.v1.DeleteRecordsRequest;
 import dev.balsa.proto.v1.FetchPartition;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchServiceGrpc;
@@ -15,9 +14,7 @@ import dev.balsa.proto.v1.FetchedPartition;
 import dev.balsa.proto.v1.ListOffsetsPartition;
 import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListedOffset;
-import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
-import dev.balsa.proto.v1.TransferLeadershipRequest;
 import dev.balsa.testing.MemoryObjectStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -81,15 +78,6 @@ record TieredTopic(LocalBrokers brokers, MemoryObjectStore store, String name) {
         });
     }
 
-    void deleteBefore(long offset) {
-        var request = DeleteRecordsRequest.newBuilder()
-                .setTarget(BrokerCalls.target(name, 0))
-                .setBeforeOffset(offset)
-                .build();
-        eventually(() ->
-                PartitionServiceGrpc.newBlockingStub(brokers.channel(via())).deleteRecords(request));
-    }
-
     PartitionReplica replica(int id) {
         return brokers.broker(id).replicas().all().stream()
                 .filter(replica -> replica.partition().topic().equals(name))
@@ -104,25 +92,8 @@ record TieredTopic(LocalBrokers brokers, MemoryObjectStore store, String name) {
                 .orElseThrow();
     }
 
-    void moveLeaderTo(int id) {
-        var request = TransferLeadershipRequest.newBuilder()
-                .setTarget(BrokerCalls.target(name, 0))
-                .setToBroker(id)
-                .build();
-        eventually(() -> {
-            if (leader() != id) {
-                PartitionServiceGrpc.newBlockingStub(brokers.channel(via())).transferLeadership(request);
-            }
-            assertEquals(id, leader());
-        });
-    }
-
     TieringStatus status() {
         return replica(leader()).tiering();
-    }
-
-    void awaitError(String part) {
-        eventually(() -> assertTrue(status().error().contains(part), status()::toString));
     }
 
     void awaitUploaded(int segments) {

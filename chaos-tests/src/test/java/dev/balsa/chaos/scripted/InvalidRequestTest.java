@@ -1,7 +1,6 @@
-package dev.balsa.broker.server;
+package dev.balsa.chaos.scripted;
 
-import static dev.balsa.broker.server.BrokerCalls.target;
-import static org.awaitility.Awaitility.await;
+import static dev.balsa.chaos.simulated.BlockingClient.partition;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,8 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
-import dev.balsa.broker.testing.Batches;
+import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.common.record.ProducerStamp;
+import dev.balsa.common.record.RecordBatchBuilder;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.DeleteOffsetsRequest;
 import dev.balsa.proto.v1.FetchOffsetsRequest;
@@ -42,20 +42,15 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
-import java.nio.file.Path;
-import java.time.Duration;
+import java.nio.ByteBuffer;
 import java.util.Collections;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** A broker rejects malformed, ambiguous and oversized requests, and still accepts similar valid ones. */
-@Tag("full")
 class InvalidRequestTest {
-    private static final TopicPartition ORDERS = target("orders", 0);
+    private static final TopicPartition ORDERS = partition("orders", 0);
 
     private static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
         @Override
@@ -69,39 +64,28 @@ class InvalidRequestTest {
         }
     };
 
-    @TempDir
-    static Path directory;
+    private final ScriptedCluster cluster = ScriptedCluster.started(1);
+    private String ordersId;
 
-    private static LocalBrokers brokers;
-    private static String ordersId;
-
-    @BeforeAll
-    static void start() throws Exception {
-        brokers = new LocalBrokers(directory, 1, 1);
-        brokers.start(1);
-        BrokerCalls.awaitReady(brokers);
-        ordersId = BrokerCalls.create(brokers, 1, "orders", 1, 1).getTopic().getTopicId();
-        BrokerCalls.produceWithRetry(brokers, 1, "orders", 0, "first");
+    @BeforeEach
+    void createTopic() {
+        cluster.via(1).createTopic("orders", 1, 1);
+        ordersId = cluster.via(1).metadata().getTopics(0).getTopicId();
+        cluster.via(1).produce("orders", 0, "first");
     }
 
-    @AfterAll
-    static void stop() {
-        brokers.close();
-    }
-
-    private static void assertInvalid(String method, Message.Builder request, String cause) {
+    private void assertInvalid(String method, Message.Builder request, String cause) {
         assertInvalid(method, request.build().toByteString(), cause);
     }
 
-    private static void assertInvalid(String method, ByteString request, String cause) {
+    private void assertInvalid(String method, ByteString request, String cause) {
         MethodDescriptor<byte[], byte[]> raw = MethodDescriptor.newBuilder(BYTES, BYTES)
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .setFullMethodName("balsa.v1." + method)
                 .build();
-        CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS);
         StatusRuntimeException error = assertThrows(
                 StatusRuntimeException.class,
-                () -> ClientCalls.blockingUnaryCall(brokers.channel(1), raw, options, request.toByteArray()));
+                () -> ClientCalls.blockingUnaryCall(cluster.via(1).channel(), raw, CallOptions.DEFAULT, request.toByteArray()));
         assertEquals(Status.Code.INVALID_ARGUMENT, error.getStatus().getCode(), error.getMessage());
         assertTrue(error.getMessage().contains(cause), error.getMessage());
     }
@@ -186,7 +170,7 @@ class InvalidRequestTest {
     @Test
     void topicNameAndIdMustAgree() {
         CommitOffsetsRequest.Builder commit = CommitOffsetsRequest.newBuilder().setGroup("g");
-        commit.addOffsetsBuilder().setTarget(target("other", 0)).setTopicId(ordersId);
+        commit.addOffsetsBuilder().setTarget(partition("other", 0)).setTopicId(ordersId);
         assertInvalid("OffsetService/CommitOffsets", commit, "belongs to another topic than");
         commit.getOffsetsBuilder(0).setTopicId("1-1-1-1-1");
         assertInvalid("OffsetService/CommitOffsets", commit, "not a topic id");
@@ -220,8 +204,8 @@ class InvalidRequestTest {
         return request;
     }
 
-    private static PartitionWriteResult produce(ProduceRequest.Builder request) {
-        return ProduceServiceGrpc.newBlockingStub(brokers.channel(1))
+    private PartitionWriteResult produce(ProduceRequest.Builder request) {
+        return ProduceServiceGrpc.newBlockingStub(cluster.via(1).channel())
                 .produce(request.build())
                 .getResults(0);
     }
@@ -235,20 +219,22 @@ class InvalidRequestTest {
                 .build();
         assertEquals(
                 1,
-                MetadataServiceGrpc.newBlockingStub(brokers.channel(1))
+                MetadataServiceGrpc.newBlockingStub(cluster.via(1).channel())
                         .getMetadata(request)
                         .getTopicsCount());
     }
 
     @Test
     void producerIdMustHaveBeenIssued() {
-        long issued = BrokerCalls.producerId(brokers, 1);
+        long issued = cluster.via(1).newProducerId();
         for (long id : new long[] {0, 2, issued + 1, issued}) {
+            RecordBatchBuilder batch = new RecordBatchBuilder(256);
+            batch.append(1, null, ByteBuffer.allocate(1), List.of());
             ProduceRequest.Builder request = ProduceRequest.newBuilder();
             request.addWritesBuilder()
                     .setTarget(ORDERS)
                     .setEncodedBatch(
-                            ByteString.copyFrom(Batches.bytes(new ProducerStamp(id, (short) 0, 0, false), "a")));
+                            ByteString.copyFrom(batch.build(new ProducerStamp(id, (short) 0, 0, false))));
             assertEquals(
                     id == issued ? "" : "INVALID_RECORD",
                     produce(request).getError().getReason());
@@ -258,17 +244,16 @@ class InvalidRequestTest {
     @Test
     void oneRequestCoversAllPartitionsOfAWideTopic() {
         int partitions = 1_001;
-        BrokerCalls.create(brokers, 1, "wide", partitions, 1);
+        cluster.via(1).createTopic("wide", partitions, 1);
         FetchRequest.Builder fetch = FetchRequest.newBuilder();
         ListOffsetsRequest.Builder list = ListOffsetsRequest.newBuilder();
         for (int partition = 0; partition < partitions; partition++) {
-            fetch.addPartitionsBuilder().setTarget(target("wide", partition));
-            list.addPartitionsBuilder().setTarget(target("wide", partition)).setEarliest(true);
-            list.addPartitionsBuilder().setTarget(target("wide", partition)).setLatest(true);
+            fetch.addPartitionsBuilder().setTarget(partition("wide", partition));
+            list.addPartitionsBuilder().setTarget(partition("wide", partition)).setEarliest(true);
+            list.addPartitionsBuilder().setTarget(partition("wide", partition)).setLatest(true);
         }
-        var stub = FetchServiceGrpc.newBlockingStub(brokers.channel(1));
-        await().atMost(Duration.ofSeconds(90))
-                .until(() ->
+        var stub = FetchServiceGrpc.newBlockingStub(cluster.via(1).channel());
+        cluster.await("all partitions have a leader", () ->
                         stub.listOffsets(list.build()).getOffsetsList().stream().allMatch(ListedOffset::hasOffset));
         stub.fetch(fetch.build()).getPartitionsList().forEach(each -> assertFalse(each.hasError(), each::toString));
     }
