@@ -36,6 +36,7 @@ final class SimulatedClientCall<Q, S> extends ClientCall<Q, S> implements Simula
     private @Nullable Listener<S> listener;
     private @Nullable SimulatedConnection connection;
     private @Nullable SimulatedServerCall<?, ?> other;
+    private final Metadata requestHeaders = new Metadata();
     private boolean isClosed;
 
     SimulatedClientCall(
@@ -79,6 +80,7 @@ final class SimulatedClientCall<Q, S> extends ClientCall<Q, S> implements Simula
     @Override
     public void start(Listener<S> responseListener, Metadata headers) {
         listener = responseListener;
+        requestHeaders.merge(headers);
         if (timeoutMs > 0) {
             process.in(TimeUnit.MILLISECONDS.toMicros(timeoutMs), this::onTimeout);
         }
@@ -88,6 +90,10 @@ final class SimulatedClientCall<Q, S> extends ClientCall<Q, S> implements Simula
                 channel.start(this);
             }
         });
+    }
+
+    Metadata requestHeaders() {
+        return requestHeaders;
     }
 
     private void onTimeout() {

@@ -89,7 +89,7 @@ final class SimulatedServerCall<Q, S> extends ServerCall<Q, S> implements Simula
             return;
         }
         connection.addServerEnd(this);
-        context.run(() -> listener = definition.getServerCallHandler().startCall(this, new Metadata()));
+        context.run(() -> listener = definition.getServerCallHandler().startCall(this, other.requestHeaders()));
         process.in(0, () -> inContext(() -> listener().onReady()));
     }
 

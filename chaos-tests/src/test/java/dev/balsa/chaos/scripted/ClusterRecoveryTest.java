@@ -8,14 +8,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.ClusterBroker;
+import dev.balsa.proto.v1.InitProducerRequest;
+import dev.balsa.proto.v1.InitProducerResponse;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
 import dev.balsa.proto.v1.PartitionRecovery;
+import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.RecoverClusterRequest;
 import dev.balsa.proto.v1.RecoverClusterResponse;
 import dev.balsa.proto.v1.TopicMetadata;
 import io.grpc.StatusRuntimeException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -113,10 +118,7 @@ class ClusterRecoveryTest {
     @Test
     void recoveredCopySparesTheCluster() {
         List<String> incarnations = incarnations();
-        cluster.kill(1, 2, 3);
-        ScriptedBroker copy = cluster.copyOf(1);
-        copy.launch();
-        copy.client().recover(2, 3);
+        ScriptedBroker copy = killAllAndRecoverACopy();
 
         // Without broker 1, only the address tells the copy from a recovered original.
         cluster.start(2, 3);
@@ -128,6 +130,24 @@ class ClusterRecoveryTest {
         assertEquals(incarnations, incarnations());
         assertRecords(1, "kept", "later");
         assertEquals(List.of("kept"), copy.client().values("triple", 0));
+    }
+
+    @Test
+    void recoveredCopyCannotUseTheControllerOfItsOriginal() {
+        ScriptedBroker copy = killAllAndRecoverACopy();
+        copy.cutPower();
+        cluster.start(2, 3);
+        steps.awaitReady(2, 3);
+
+        // Until the copy has elected itself, it sends its requests to the other controllers.
+        copy.delaySyncs(Duration.ofHours(1));
+        copy.launch();
+        cluster.eventually(() -> {
+            String error = initProducerError(copy);
+            assertTrue(error.contains("has not been verified"), error);
+        });
+
+        assertEquals("machine-1:9092", Objects.requireNonNull(cluster.broker(2).image().broker(1)).endpoint());
     }
 
     @Test
@@ -192,6 +212,25 @@ class ClusterRecoveryTest {
 
         cluster.via(1).recover(2, 3);
         assertRecords(1, "kept");
+    }
+
+    private ScriptedBroker killAllAndRecoverACopy() {
+        cluster.kill(1, 2, 3);
+        ScriptedBroker copy = cluster.copyOf(1);
+        copy.launch();
+        copy.client().recover(2, 3);
+        return copy;
+    }
+
+    /** A success throws an exception that no enclosing wait retries. */
+    private static String initProducerError(ScriptedBroker broker) {
+        try {
+            InitProducerResponse response = ProduceServiceGrpc.newBlockingStub(broker.client().channel())
+                    .initProducer(InitProducerRequest.getDefaultInstance());
+            throw new IllegalStateException("The broker obtained a producer id: " + response);
+        } catch (StatusRuntimeException expected) {
+            return expected.toString();
+        }
     }
 
     /** Retries, because a broker that has just started rejects the request until it has looked for its peers. */
