@@ -86,6 +86,17 @@ public final class LineageStore {
         return own.toBuilder().addAllPositions(positions.get()).build();
     }
 
+    /**
+     * Returns the earliest system time at which this directory is known to have been started, in milliseconds since the
+     * Unix epoch. Empty during its first start.
+     */
+    public OptionalLong earliestStartMs() {
+        List<DirectoryStart> starts = own.getStartsList();
+        return starts.size() == 1
+                ? OptionalLong.empty()
+                : starts.stream().mapToLong(DirectoryStart::getTimeMs).min();
+    }
+
     /** The partners of this node's lineage. */
     Map<String, Long> partners() {
         return own.getPartnersMap();

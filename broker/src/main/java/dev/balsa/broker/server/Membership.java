@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -89,13 +90,22 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
                     self.getNodeId(),
                     faults.dependencies().wallClock(),
                     dependencies.clock(),
-                    savedTime.load(),
+                    knownTimeMs(prober),
                     settings.config().get(BrokerKeys.CLOCK_JUMP_GRACE_MS));
             discovery = new ClockExchange(detector, clock, () -> nodeIds(prober));
         } catch (IOException | ConfigException | RuntimeException e) {
             opened.close();
             throw e;
         }
+    }
+
+    /**
+     * Returns a time that the cluster has reached before this start. A node that has lost its saved time waits for the
+     * clocks of its peers. Without peers, only its earlier starts can show that its clock has jumped.
+     */
+    private OptionalLong knownTimeMs(Prober prober) throws IOException {
+        OptionalLong saved = savedTime.load();
+        return saved.isPresent() || nodeIds(prober).size() > 1 ? saved : lineages.earliestStartMs();
     }
 
     void startBroker(Node node, FatalErrors fatal) throws IOException {

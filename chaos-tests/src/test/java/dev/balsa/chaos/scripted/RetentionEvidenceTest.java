@@ -54,7 +54,7 @@ class RetentionEvidenceTest {
         start(1);
         create("kept", 1, Map.of("message.timestamp.type", "LogAppendTime"));
         long epochMs = produceAndInferEpoch(1, "before");
-        // A single node notices a wrong clock only by the time that it has saved, which it first does after a second.
+        // A node first saves the time after a second. The next test covers a node that has no saved time.
         cluster.advance(Duration.ofSeconds(2));
 
         restartWithClockError(YEAR);
@@ -68,6 +68,24 @@ class RetentionEvidenceTest {
 
         cluster.via(1).alterTopic("kept", "retention.ms", "1000");
         cluster.eventually(() -> assertEquals(3, cluster.via(1).startOffset("kept", 0)));
+    }
+
+    @Test
+    void singleBrokerWithoutASavedTimeDoubtsAClockThatIsAhead() {
+        start(1);
+        create("kept", 1, Map.of("segment.bytes", "1MiB"));
+        cluster.await("a segment is closed", () -> {
+            cluster.via(1).produce("kept", 0, "x".repeat(600_000));
+            return cluster.broker(1).segments("kept-0").size() > 2;
+        });
+        cluster.kill(1);
+        cluster.broker(1).deleteState();
+
+        restartWithClockError(YEAR);
+        awaitRetention(1, "short-while-ahead");
+
+        assertEquals(0, cluster.via(1).startOffset("kept", 0));
+        assertTrue(has(cluster.via(1).health().getWarningsList(), "CLOCK_JUMP", -1));
     }
 
     @Test
