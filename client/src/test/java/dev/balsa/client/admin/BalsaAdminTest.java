@@ -2,7 +2,6 @@ package dev.balsa.client.admin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
@@ -14,15 +13,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
+@Timeout(120)
 class BalsaAdminTest {
+    /** A call hangs if it waits for a frozen broker or retries a permanent error. */
     private static BalsaAdmin admin(FakeCluster cluster) {
+        return admin(cluster, 3_600_000);
+    }
+
+    private static BalsaAdmin admin(FakeCluster cluster, int timeoutMs) {
         return new BalsaAdmin(
                 Map.of(
                         AdminOptions.BOOTSTRAP_SERVERS, cluster.bootstrap(),
                         AdminOptions.RETRY_BACKOFF_MS, 2,
-                        AdminOptions.REQUEST_TIMEOUT_MS, 2_000,
-                        AdminOptions.DEFAULT_API_TIMEOUT_MS, 2_000),
+                        AdminOptions.REQUEST_TIMEOUT_MS, timeoutMs,
+                        AdminOptions.DEFAULT_API_TIMEOUT_MS, timeoutMs),
                 cluster.channels(),
                 new Random(1));
     }
@@ -97,10 +103,8 @@ class BalsaAdminTest {
             BalsaException exists =
                     assertThrows(BalsaException.class, () -> admin.createTopic(new NewTopic("a", 1, 1)));
             assertEquals("TOPIC_EXISTS", exists.reason());
-            long startNanos = System.nanoTime();
             BalsaException unknown = assertThrows(BalsaException.class, () -> admin.describeTopic("nowhere"));
             assertEquals("UNKNOWN_TOPIC", unknown.reason());
-            assertTrue(System.nanoTime() - startNanos < 5_000_000_000L, "must fail without retrying");
         }
     }
 
@@ -117,12 +121,13 @@ class BalsaAdminTest {
     @Test
     void failsOverToAnotherBroker() {
         try (FakeCluster cluster = new FakeCluster(3);
-                BalsaAdmin admin = admin(cluster)) {
+                BalsaAdmin admin = admin(cluster);
+                BalsaAdmin impatient = admin(cluster, 500)) {
             cluster.kill(1, null);
             cluster.kill(2, null);
             assertEquals("fake", admin.describeCluster().clusterId());
             cluster.kill(3, null);
-            BalsaException unreachable = assertThrows(BalsaException.class, admin::describeCluster);
+            BalsaException unreachable = assertThrows(BalsaException.class, impatient::describeCluster);
             assertEquals("UNREACHABLE", unreachable.reason());
         }
     }

@@ -28,7 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -80,10 +80,7 @@ class ConsumerFailureTest {
             assertTrue(consumer.poll(Duration.ofMillis(100)).isEmpty());
             cluster.moveLeader(P0, 2);
             ConsumerFixture.write(cluster, P0, 3, 1);
-            long startNanos = System.nanoTime();
             assertEquals(ConsumerFixture.numbers(3, 3), ConsumerFixture.values(ConsumerFixture.read(consumer, 3)));
-            long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
-            assertTrue(elapsedMs < 5_000, "read again after " + elapsedMs + " ms");
         }
     }
 
@@ -101,7 +98,10 @@ class ConsumerFailureTest {
                     assertEquals(
                             ConsumerFixture.numbers(6, 6), ConsumerFixture.values(ConsumerFixture.read(consumer, 6)));
                 } else {
-                    assertTrue(consumer.poll(Duration.ofMillis(200)).isEmpty());
+                    Awaitility.await().pollInSameThread().until(() -> {
+                        assertTrue(consumer.poll(SHORT).isEmpty());
+                        return consumer.position(P0) != 2;
+                    });
                     assertEquals(12, consumer.position(P0));
                 }
             }

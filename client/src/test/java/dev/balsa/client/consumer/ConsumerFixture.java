@@ -2,6 +2,7 @@ package dev.balsa.client.consumer;
 
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.FakeCluster;
+import dev.balsa.client.fake.HangGuard;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.client.serialization.StringDeserializer;
 import dev.balsa.common.record.ProducerStamp;
@@ -20,7 +21,7 @@ final class ConsumerFixture {
     static final String TOPIC = "logs";
     static final TopicPartition P0 = new TopicPartition(TOPIC, 0);
     static final TopicPartition P1 = new TopicPartition(TOPIC, 1);
-    static final Duration LONG = Duration.ofSeconds(20);
+    static final Duration LONG = HangGuard.TIMEOUT;
     static final Duration SHORT = Duration.ofMillis(50);
 
     private ConsumerFixture() {}
@@ -36,6 +37,8 @@ final class ConsumerFixture {
         all.put(ConsumerConfig.RETRY_BACKOFF_MS_CONFIG, 2);
         all.put(ConsumerConfig.RETRY_BACKOFF_MAX_MS_CONFIG, 20);
         all.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 20);
+        // No test gets past a silent broker by waiting for this.
+        all.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, 3_600_000);
         all.putAll(options);
         return new BalsaConsumer<>(
                 ConsumerConfig.TABLE.read(all),

@@ -74,6 +74,7 @@ class ConsumerReadTest {
                 ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 25_000);
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 2);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, options)) {
+            cluster.holdFetches();
             consumer.assign(List.of(P0));
             Awaitility.await().pollInSameThread().until(() -> {
                 consumer.poll(SHORT);
@@ -96,6 +97,7 @@ class ConsumerReadTest {
                 ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 25_000);
         try (FakeCluster cluster = ConsumerFixture.cluster(2, 2);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, options)) {
+            cluster.holdFetches();
             ConsumerFixture.write(cluster, P0, 0, 20);
             consumer.assign(List.of(P0, P1));
             consumer.pause(List.of(P0));
@@ -117,6 +119,7 @@ class ConsumerReadTest {
                 ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 25_000);
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, options)) {
+            cluster.holdFetches();
             ConsumerFixture.write(cluster, P0, 0, 100);
             consumer.assign(List.of(P0));
             ConsumerFixture.read(consumer, 5);
@@ -236,6 +239,7 @@ class ConsumerReadTest {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
                 BalsaConsumer<String, String> consumer =
                         ConsumerFixture.consumer(cluster, Map.of(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 10_000))) {
+            cluster.holdFetches();
             consumer.assign(List.of(P0));
             assertEquals(0, consumer.position(P0));
             Thread writer = new Thread(() -> ConsumerFixture.write(cluster, P0, 0, 1));
@@ -272,7 +276,7 @@ class ConsumerReadTest {
             Awaitility.await().until(() -> cluster.metadataCalls() > 0);
             assertThrows(ConcurrentModificationException.class, consumer::paused);
             consumer.wakeup();
-            reader.join(5_000);
+            reader.join();
             assertTrue(thrown.get() instanceof WakeupException, String.valueOf(thrown.get()));
             assertTrue(consumer.poll(SHORT).isEmpty());
         }

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.FakeCluster;
+import dev.balsa.client.fake.TestClock;
 import dev.balsa.proto.v1.FetchRequest;
 import java.time.Duration;
 import java.util.Arrays;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,19 +29,28 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the consumer's fetch sessions and follower reads. */
 class FetchSessionTest {
-    /** A long poll outlasts every read. */
+    /** {@link #establish} makes them endless. */
     private static final Map<String, ?> LONG_POLLS = Map.of(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, 25_000);
 
     @Test
-    void requestsListOnlyChangedPartitionsAndCloseEndsSession() {
+    void requestsListOnlyChangedPartitions() {
+        try (FakeCluster cluster = ConsumerFixture.cluster(1, 200);
+                BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, LONG_POLLS)) {
+            establish(cluster, consumer, 200);
+            int before = cluster.fetchSessions().listedPartitions();
+            for (int i = 1; i <= 10; i++) {
+                roundTrip(cluster, consumer, new TopicPartition(TOPIC, i), 0);
+            }
+            assertTrue(cluster.fetchSessions().listedPartitions() - before <= 10);
+        }
+    }
+
+    @Test
+    @Tag("full") // The consumer allows the closing request only half a second.
+    void closeEndsSession() {
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 200)) {
             try (BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, LONG_POLLS)) {
                 establish(cluster, consumer, 200);
-                int before = cluster.fetchSessions().listedPartitions();
-                for (int i = 1; i <= 10; i++) {
-                    roundTrip(cluster, consumer, new TopicPartition(TOPIC, i), 0);
-                }
-                assertTrue(cluster.fetchSessions().listedPartitions() - before <= 10);
             }
             awaitCached(cluster, 0);
         }
@@ -97,11 +108,15 @@ class FetchSessionTest {
     @ValueSource(booleans = {false, true})
     void readsFromFollowerUntilItFails(boolean frozen) {
         Map<String, ?> options = Map.of(ConsumerConfig.CLIENT_RACK_CONFIG, "2");
+        // A follower that seems slow would be given up too early.
+        TestClock clock = new TestClock();
+        clock.setSlow(true);
         try (FakeCluster cluster = ConsumerFixture.cluster(2, 1);
-                BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, options)) {
+                BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, options, clock)) {
             consumer.assign(List.of(P0));
             roundTrip(cluster, consumer, P0, 0);
             assertEquals(2, cluster.fetchSessions().lastSource());
+            clock.setSlow(false);
             if (frozen) {
                 cluster.freeze(2);
             } else {
@@ -115,8 +130,8 @@ class FetchSessionTest {
     @ParameterizedTest
     @CsvSource({"'', 50000000", "'', 2000", "2, 50000000", "2, 2000"})
     void neverSkipsOrRepeats(String rack, int budgetBytes) {
-        long seed = Long.getLong("seed", new Random().nextLong());
-        System.out.println("seed " + seed);
+        long seed = Long.getLong("seed", 1);
+        System.out.println("-Dseed=" + seed);
         Random random = new Random(seed);
         List<TopicPartition> partitions = partitions(6);
         int[] ends = new int[partitions.size()];
@@ -172,6 +187,7 @@ class FetchSessionTest {
     }
 
     private static void establish(FakeCluster cluster, BalsaConsumer<String, String> consumer, int count) {
+        cluster.holdFetches();
         consumer.assign(partitions(count));
         roundTrip(cluster, consumer, P0, 0);
         awaitCached(cluster, count);

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.FakeCluster;
+import dev.balsa.client.fake.TestClock;
 import dev.balsa.client.net.ClientClock;
 import dev.balsa.proto.v1.GroupHeartbeatRequest;
 import dev.balsa.proto.v1.Reason;
@@ -152,7 +153,7 @@ class GroupTest {
             ConsumerFixture.write(cluster, P1, 0, 1);
             first.subscribe(List.of(TOPIC), listener);
             ConsumerFixture.read(first, 6);
-            Reason[] slow = new Reason[1_000];
+            Reason[] slow = new Reason[10_000];
             java.util.Arrays.fill(slow, Reason.REASON_NO_LEADER);
             cluster.group().failCommits(slow);
             second.subscribe(List.of(TOPIC));
@@ -219,12 +220,18 @@ class GroupTest {
 
     @Test
     void leavesOnPollTimeoutAndRejoinsOnNextPoll() {
+        TestClock clock = new TestClock();
+        Map<String, Object> options = Map.of(
+                ConsumerConfig.GROUP_ID_CONFIG, "readers",
+                ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, 100,
+                ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, 3_600_000,
+                ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 120_000);
         try (FakeCluster cluster = ConsumerFixture.cluster(1, 1);
-                BalsaConsumer<String, String> consumer =
-                        member(cluster, ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 300)) {
+                BalsaConsumer<String, String> consumer = ConsumerFixture.consumer(cluster, options, clock)) {
             ConsumerFixture.write(cluster, P0, 0, 1);
             consumer.subscribe(List.of(TOPIC), listener);
             ConsumerFixture.read(consumer, 3);
+            clock.skip(120_000);
             Awaitility.await().until(() -> cluster.group().memberCount() == 0);
             assertEquals(
                     List.of("max.poll.interval.ms was exceeded"),

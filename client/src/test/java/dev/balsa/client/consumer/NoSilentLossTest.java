@@ -35,6 +35,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -354,11 +355,17 @@ class NoSilentLossTest {
     }
 
     @Test
+    @Tag("full") // The poll reports the error only after the event loop's longest wait.
+    void pollRejectsAnIllegalTopicName() {
+        BalsaConsumer<String, String> reader = consumer();
+        reader.assign(List.of(new TopicPartition("no spaces", 0)));
+        assertThrows(InvalidTopicException.class, () -> reader.poll(LONG));
+    }
+
+    @Test
     void permanentErrorsDoNotWaitForATimeout() {
         BalsaConsumer<String, String> reader = consumer();
         TopicPartition illegal = new TopicPartition("no spaces", 0);
-        reader.assign(List.of(illegal));
-        assertThrows(InvalidTopicException.class, () -> reader.poll(LONG));
         assertThrows(InvalidTopicException.class, () -> reader.endOffsets(List.of(illegal), LONG));
         assertThrows(InvalidTopicException.class, () -> reader.partitionsFor(illegal.topic(), LONG));
         BalsaConsumer<String, String> member = consumer("group.id=" + "g".repeat(250));

@@ -40,6 +40,8 @@ public final class FakeCluster implements AutoCloseable {
     private long nextProducerId = 1000;
     private int firstEpoch;
     private boolean losesWrites;
+    private boolean holdsFetches;
+    private int produceRequests;
     private int metadataCalls;
     private int fetchesInFlight;
     private int maxBatchBytes = 1 << 20;
@@ -236,6 +238,24 @@ public final class FakeCluster implements AutoCloseable {
 
     public synchronized int metadataCalls() {
         return metadataCalls;
+    }
+
+    /** Counts the requests that produce streams have handled or lost. */
+    public synchronized int produceRequests() {
+        return produceRequests;
+    }
+
+    synchronized void onProduceRequest() {
+        produceRequests++;
+    }
+
+    /** Makes long polls endless, so that a consumer that waits for one to expire hangs. */
+    public synchronized void holdFetches() {
+        holdsFetches = true;
+    }
+
+    synchronized boolean holdsFetches() {
+        return holdsFetches;
     }
 
     public synchronized int fetchesInFlight() {

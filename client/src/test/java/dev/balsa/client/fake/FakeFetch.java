@@ -63,7 +63,7 @@ final class FakeFetch extends FetchServiceGrpc.FetchServiceImplBase {
             while (bytes(response) < Math.max(1, request.getMinBytes())
                     && !isUrgent(response)
                     && session.isLatest(request)
-                    && System.nanoTime() < deadlineNanos
+                    && (System.nanoTime() < deadlineNanos || (cluster.holdsFetches() && request.getMaxWaitMs() > 0))
                     && broker.isRunning()) {
                 try {
                     cluster.wait(POLL_INTERVAL_MS);

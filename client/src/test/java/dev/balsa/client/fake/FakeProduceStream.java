@@ -40,6 +40,14 @@ final class FakeProduceStream implements StreamObserver<ProduceStreamRequest> {
     /** Alternates between one response per request and one per write; the protocol allows both. */
     @Override
     public void onNext(ProduceStreamRequest request) {
+        // The lock keeps a test from seeing the response without the count, or the count without the effects.
+        synchronized (cluster) {
+            cluster.onProduceRequest();
+            handle(request);
+        }
+    }
+
+    private void handle(ProduceStreamRequest request) {
         dead |= cluster.losesWrites();
         boolean isTogether = request.getCorrelationId() % 2 == 0;
         List<IndexedWriteResult> results = new ArrayList<>();

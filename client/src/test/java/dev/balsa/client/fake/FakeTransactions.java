@@ -22,6 +22,7 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
     private final List<String> outcomes = new ArrayList<>();
     private final List<String> instanceIds = new ArrayList<>();
     private @Nullable Reason failure;
+    private int endAttempts;
 
     FakeTransactions(FakeCluster cluster) {
         this.cluster = cluster;
@@ -35,6 +36,10 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
     /** Returns the ended transactions, such as {@code COMMIT 0} for a commit in epoch 0. */
     public synchronized List<String> outcomes() {
         return List.copyOf(outcomes);
+    }
+
+    public synchronized int endAttempts() {
+        return endAttempts;
     }
 
     /** Returns the instance id of each InitTransactions attempt. */
@@ -71,6 +76,7 @@ public final class FakeTransactions extends TransactionServiceGrpc.TransactionSe
     @Override
     public synchronized void endTransaction(
             EndTransactionRequest request, StreamObserver<EndTransactionResponse> observer) {
+        endAttempts++;
         if (failure != null) {
             observer.onError(FakeGroupService.rejection(failure, null));
             return;

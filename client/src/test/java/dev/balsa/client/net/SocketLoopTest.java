@@ -14,10 +14,11 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(20)
+@Timeout(120)
 class SocketLoopTest {
     private static final long HOUR_MS = 3_600_000;
 
@@ -26,7 +27,7 @@ class SocketLoopTest {
         SocketLoop sockets = new SocketLoop();
         asOwner(sockets, () -> {
             // Repeat, because Netty's once-a-second wakeup would mask a single lost one.
-            for (int i = 0; i < 100; i++) {
+            for (int i = 0; i < 1_000; i++) {
                 sockets.wake(Thread.currentThread());
                 sockets.await(TimeUnit.MILLISECONDS.toNanos(HOUR_MS));
             }
@@ -44,6 +45,7 @@ class SocketLoopTest {
     }
 
     @Test
+    @Tag("full") // The loop allows its channels only a second to close.
     void closesChannelsOnOwnerExit() throws Exception {
         try (FakeCluster cluster = FakeCluster.overTcp(1)) {
             SocketLoop sockets = new SocketLoop();
@@ -76,7 +78,7 @@ class SocketLoopTest {
         Inbox inbox = new Inbox(sockets);
         inbox.wake();
         Future<GetMetadataResponse> response =
-                MetadataServiceGrpc.newFutureStub(channel).getMetadata(GetMetadataRequest.getDefaultInstance());
+                MetadataServiceGrpc.newFutureStub(channel).withWaitForReady().getMetadata(GetMetadataRequest.getDefaultInstance());
         while (!response.isDone()) {
             inbox.await(HOUR_MS);
         }

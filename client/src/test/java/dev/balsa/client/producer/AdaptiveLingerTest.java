@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that one lagging partition does not shrink the batches of the others. */
@@ -21,6 +22,7 @@ class AdaptiveLingerTest {
     private static final int RECORDS = 20_000;
 
     @Test
+    @Tag("full") // Batch sizes depend on how fast the records are sent.
     void batchesGrowWhileAnotherPartitionFillsTheMemory() throws Exception {
         Map<String, Object> options = Map.of(
                 ProducerConfig.BUFFER_MEMORY_CONFIG, 200_000,

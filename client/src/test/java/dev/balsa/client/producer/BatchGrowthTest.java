@@ -19,7 +19,17 @@ final class BatchGrowthTest {
     /** Batch sizes vary slightly, as in real workloads. */
     @Test
     void batchesAreRarelyResized() {
-        long seed = new Random().nextLong();
+        long seed = Long.getLong("seed", 1);
+        System.out.println("-Dseed=" + seed);
+        // The first run also allocates for loading classes.
+        allocationRatio(seed);
+        double allocated = allocationRatio(seed);
+        assertTrue(
+                allocated < MAX_ALLOCATION_RATIO,
+                "seed " + seed + ": " + allocated + " bytes were allocated for each byte in a batch");
+    }
+
+    private static double allocationRatio(long seed) {
         Random random = new Random(seed);
         byte[][] values = new byte[100][];
         for (int i = 0; i < values.length; i++) {
@@ -41,9 +51,6 @@ final class BatchGrowthTest {
                 batchBytes += taken.openSizeBytes();
             }
         }
-        double allocated = (double) (threads.getCurrentThreadAllocatedBytes() - before) / batchBytes;
-        assertTrue(
-                allocated < MAX_ALLOCATION_RATIO,
-                "seed " + seed + ": " + allocated + " bytes were allocated for each byte in a batch");
+        return (double) (threads.getCurrentThreadAllocatedBytes() - before) / batchBytes;
     }
 }

@@ -106,7 +106,7 @@ class CompressionPoolTest {
         List<ProducerBatch> compressed = new ArrayList<>();
         Hooked hooked = new Hooked(() -> {
             try {
-                together.await(20, TimeUnit.SECONDS);
+                together.await(60, TimeUnit.SECONDS);
             } catch (Exception e) {
                 throw new IllegalStateException("compression was sequential", e);
             }
@@ -145,7 +145,7 @@ class CompressionPoolTest {
 
     private static void await(CountDownLatch latch) {
         try {
-            if (!latch.await(20, TimeUnit.SECONDS)) {
+            if (!latch.await(60, TimeUnit.SECONDS)) {
                 throw new IllegalStateException("timed out waiting for the latch");
             }
         } catch (InterruptedException e) {

@@ -7,6 +7,7 @@ import dev.balsa.client.Cluster;
 import dev.balsa.client.Node;
 import dev.balsa.client.PartitionInfo;
 import dev.balsa.client.fake.FakeCluster;
+import dev.balsa.client.fake.TestClock;
 import dev.balsa.client.fake.WriteFault;
 import dev.balsa.common.record.Murmur2;
 import dev.balsa.proto.v1.Reason;
@@ -113,18 +114,21 @@ class PartitionerTest {
     /** Partition 0 never responds, so its queue ages and keyless records go to the other partition. */
     @Test
     void partitionsThatAreNotAvailableAreAvoided() throws Exception {
+        TestClock clock = new TestClock();
         try (FakeCluster cluster = ProducerFixture.cluster(2, 2);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(
                         cluster,
                         Map.of(
-                                ProducerConfig.PARTITIONER_AVAILABILITY_TIMEOUT_MS_CONFIG, 20,
+                                ProducerConfig.PARTITIONER_AVAILABILITY_TIMEOUT_MS_CONFIG, ProducerFixture.SKIPPED_MS,
                                 ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION, 1,
-                                ProducerConfig.BATCH_SIZE_CONFIG, 1))) {
+                                ProducerConfig.BATCH_SIZE_CONFIG, 1),
+                        clock)) {
             cluster.plan((broker, partition, batch) ->
                     partition.partition() == 0 ? new WriteFault.DropRequest() : WriteFault.none());
             // The first record stays in flight forever and blocks the second.
             var _stuck = producer.send(new ProducerRecord<>(ProducerFixture.TOPIC, 0, null, "stuck"));
             var _waiting = producer.send(new ProducerRecord<>(ProducerFixture.TOPIC, 0, null, "waiting"));
+            clock.skip(ProducerFixture.SKIPPED_MS);
             List<Integer> used = new ArrayList<>();
             Awaitility.await().until(() -> {
                 used.clear();

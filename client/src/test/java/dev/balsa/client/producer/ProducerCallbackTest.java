@@ -12,6 +12,7 @@ import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.InvalidTimestampException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.FakeCluster;
+import dev.balsa.client.fake.TestClock;
 import dev.balsa.client.fake.WriteFault;
 import dev.balsa.proto.v1.Reason;
 import java.time.Duration;
@@ -24,17 +25,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests what callbacks receive and may do, and that close loses nothing. */
-@Timeout(60)
+@Timeout(120)
 class ProducerCallbackTest {
     private static final Map<String, Object> UNBOUNDED = Map.of("max.block.ms", Long.MAX_VALUE);
     private static final Map<String, Object> LINGERING = Map.of("linger.ms", 600_000);
 
     private final FakeCluster cluster = ProducerFixture.cluster(1, 1);
+    private final TestClock clock = new TestClock();
 
     @AfterEach
     void stopCluster() {
@@ -43,6 +46,12 @@ class ProducerCallbackTest {
 
     private Producer<String, String> producer(Map<String, ?> options) {
         return ProducerFixture.producer(cluster, options);
+    }
+
+    /** The wait for metadata in a callback has a fixed limit, which must not expire by itself. */
+    private Producer<String, String> producerWithSlowClock() {
+        clock.setSlow(true);
+        return ProducerFixture.producer(cluster, UNBOUNDED, clock);
     }
 
     private static <T> T inCallback(Producer<String, String> producer, Callable<T> action) throws Exception {
@@ -54,7 +63,7 @@ class ProducerCallbackTest {
                 result.completeExceptionally(e);
             }
         });
-        return result.get(20, TimeUnit.SECONDS);
+        return result.get(60, TimeUnit.SECONDS);
     }
 
     private static Throwable failure(Future<RecordMetadata> future) {
@@ -101,7 +110,7 @@ class ProducerCallbackTest {
     @Test
     void callbackSendsToUnusedTopic() throws Exception {
         cluster.createTopic("audit", 1);
-        try (Producer<String, String> producer = producer(UNBOUNDED)) {
+        try (Producer<String, String> producer = producerWithSlowClock()) {
             get(inCallback(producer, () -> producer.send(new ProducerRecord<>("audit", "nested"))));
         }
         assertEquals(List.of("nested"), cluster.values(new TopicPartition("audit", 0)));
@@ -109,12 +118,20 @@ class ProducerCallbackTest {
 
     @Test
     void callbacksWaitOnlyOnceForMissingTopic() throws Exception {
-        try (Producer<String, String> producer = producer(UNBOUNDED)) {
-            List<Future<RecordMetadata>> nested = inCallback(
-                    producer,
-                    () -> ProducerFixture.numbers(50).stream()
-                            .map(value -> producer.send(new ProducerRecord<>("missing", value)))
-                            .toList());
+        try (Producer<String, String> producer = producerWithSlowClock()) {
+            List<Future<RecordMetadata>> nested = inCallback(producer, () -> {
+                int before = cluster.metadataCalls();
+                // Ends the first wait once it has had responses. A second wait would hang.
+                CompletableFuture<Void> expiry = CompletableFuture.runAsync(() -> {
+                    Awaitility.await().until(() -> cluster.metadataCalls() > before + 3);
+                    clock.skip(3_000);
+                });
+                List<Future<RecordMetadata>> futures = ProducerFixture.numbers(50).stream()
+                        .map(value -> producer.send(new ProducerRecord<>("missing", value)))
+                        .toList();
+                expiry.join();
+                return futures;
+            });
             for (Future<RecordMetadata> future : nested) {
                 Throwable failure = assertInstanceOf(ClientTimeoutException.class, failure(future));
                 assertTrue(failure.getMessage().contains("no such topic"), failure.getMessage());

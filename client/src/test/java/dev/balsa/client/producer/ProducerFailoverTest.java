@@ -25,12 +25,16 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a dead or frozen broker delays only its own partitions, and only briefly. */
+/**
+ * Tests that a dead or frozen broker delays only its own partitions, and only briefly. The request timeout is an hour,
+ * so no record gets through by waiting for it.
+ */
 class ProducerFailoverTest {
     private static final Map<String, Object> DEFAULT_BACKOFF =
             Map.of(ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 100, ProducerConfig.RETRY_BACKOFF_MAX_MS_CONFIG, 1000);
@@ -39,6 +43,24 @@ class ProducerFailoverTest {
     private static final int VICTIM = 3;
 
     @Test
+    void otherPartitionsAreWrittenWhileOneHasNoLeader() throws Exception {
+        try (FakeCluster cluster = ProducerFixture.cluster(3, 3);
+                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, DEFAULT_BACKOFF)) {
+            ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 2, null, "before")));
+            cluster.kill(VICTIM, null);
+            Future<RecordMetadata> orphan = producer.send(new ProducerRecord<>(TOPIC, 2, null, "after"));
+            for (int i = 0; i < 50; i++) {
+                ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 0, null, "other")));
+            }
+            assertFalse(orphan.isDone());
+
+            cluster.moveLeader(new TopicPartition(TOPIC, 2), 1);
+            assertEquals(1, ProducerFixture.get(orphan).offset());
+        }
+    }
+
+    @Test
+    @Tag("full") // Measures latencies.
     void failsOverWithoutDelayingOtherPartitions() throws Exception {
         ScheduledExecutorService election = Executors.newSingleThreadScheduledExecutor();
         try (FakeCluster cluster = ProducerFixture.cluster(3, 3);
@@ -78,7 +100,6 @@ class ProducerFailoverTest {
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 2, null, "before")));
             cluster.freeze(VICTIM);
-            long frozenNanos = System.nanoTime();
             List<Future<RecordMetadata>> futures = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
                 futures.add(producer.send(new ProducerRecord<>(TOPIC, 2, null, "after " + i)));
@@ -89,8 +110,6 @@ class ProducerFailoverTest {
             for (int i = 0; i < 3; i++) {
                 assertEquals(1 + i, ProducerFixture.get(futures.get(i)).offset());
             }
-            long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - frozenNanos);
-            assertTrue(elapsedMs < 3_000, "written after " + elapsedMs + " ms");
         } finally {
             election.shutdownNow();
         }
@@ -104,13 +123,10 @@ class ProducerFailoverTest {
             AtomicInteger writes = new AtomicInteger();
             cluster.plan((broker, partition, batch) ->
                     writes.incrementAndGet() == 1 ? new WriteFault.DropRequest() : WriteFault.none());
-            long startNanos = System.nanoTime();
             Future<RecordMetadata> future = producer.send(new ProducerRecord<>(TOPIC, 0, null, "one"));
             Awaitility.await().until(() -> writes.get() == 1);
             cluster.moveLeader(new TopicPartition(TOPIC, 0), 1);
             assertEquals(0, ProducerFixture.get(future).offset());
-            long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
-            assertTrue(elapsedMs < 5_000, "written after " + elapsedMs + " ms");
         }
     }
 
@@ -176,13 +192,8 @@ class ProducerFailoverTest {
     @Test
     void stalledPartitionDoesNotBlockOthers() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 2);
-                BalsaProducer<String, String> producer = ProducerFixture.producer(
-                        cluster,
-                        Map.of(
-                                ProducerConfig.BATCH_SIZE_CONFIG,
-                                1,
-                                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG,
-                                30_000))) {
+                BalsaProducer<String, String> producer =
+                        ProducerFixture.producer(cluster, Map.of(ProducerConfig.BATCH_SIZE_CONFIG, 1))) {
             AtomicInteger silent = new AtomicInteger();
             cluster.plan((broker, partition, batch) -> {
                 if (partition.partition() == 0) {
@@ -199,7 +210,8 @@ class ProducerFailoverTest {
                 ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 1, null, "loud")));
             }
             // Five requests, with no more than four batches of a partition in each.
-            assertTrue(silent.get() >= 5 && silent.get() <= 20, silent + " batches are in flight");
+            Awaitility.await().until(() -> silent.get() >= 5);
+            assertTrue(silent.get() <= 20, silent + " batches are in flight");
             assertTrue(stuck.stream().noneMatch(Future::isDone));
             producer.close(Duration.ZERO);
         }

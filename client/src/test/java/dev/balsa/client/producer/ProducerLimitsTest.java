@@ -1,7 +1,10 @@
 package dev.balsa.client.producer;
 
+import static dev.balsa.client.producer.ProducerFixture.HOUR_MS;
 import static dev.balsa.client.producer.ProducerFixture.P0;
+import static dev.balsa.client.producer.ProducerFixture.SKIPPED_MS;
 import static dev.balsa.client.producer.ProducerFixture.TOPIC;
+import static dev.balsa.client.producer.ProducerFixture.awaitRequest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -12,8 +15,8 @@ import dev.balsa.client.BalsaException;
 import dev.balsa.client.ClientTimeoutException;
 import dev.balsa.client.RecordTooLargeException;
 import dev.balsa.client.fake.FakeCluster;
+import dev.balsa.client.fake.TestClock;
 import dev.balsa.client.fake.WriteFault;
-import dev.balsa.client.net.ClientClock;
 import dev.balsa.proto.v1.Reason;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryMXBean;
@@ -23,14 +26,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Tests the memory, time and size limits and their errors. */
+@Timeout(180)
 class ProducerLimitsTest {
+    /** A record expires during its second attempt. */
+    private static final Map<String, Object> TWO_ATTEMPTS = Map.of(
+            ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG,
+            SKIPPED_MS * 3 / 2,
+            ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG,
+            SKIPPED_MS);
+
+    private final TestClock clock = new TestClock();
+
     private static BalsaException failure(Future<RecordMetadata> future) {
         ExecutionException failed = assertThrows(ExecutionException.class, () -> ProducerFixture.get(future));
         return assertInstanceOf(BalsaException.class, failed.getCause());
@@ -40,26 +53,51 @@ class ProducerLimitsTest {
         return String.valueOf(failure.getMessage());
     }
 
+    /** Sends a record that gets no response, and lets it expire under {@link #TWO_ATTEMPTS}. */
+    private BalsaException expire(FakeCluster cluster, Producer<String, String> producer) {
+        Future<RecordMetadata> lost = awaitRequest(cluster, () -> producer.send(new ProducerRecord<>(TOPIC, "lost")));
+        int before = cluster.produceRequests();
+        clock.skip(SKIPPED_MS);
+        Awaitility.await().until(() -> cluster.produceRequests() > before);
+        clock.skip(SKIPPED_MS / 2);
+        return failure(lost);
+    }
+
+    /** Sends a record while the expired one is still in flight, and then lets that request time out. */
+    private void sendAfterExpiry( Producer<String, String> producer) throws Exception {
+        Future<RecordMetadata> next = producer.send(new ProducerRecord<>(TOPIC, "one"));
+        clock.skip(SKIPPED_MS / 2);
+        ProducerFixture.get(next);
+    }
+
+    /** The advice depends on what has arrived within {@code max.block.ms}, so this repeats the send. */
+    private static BalsaException awaitAdvice(
+            Producer<String, String> producer, ProducerRecord<String, String> record, String advice) {
+        return Awaitility.await()
+                .until(() -> failure(producer.send(record)), failure -> message(failure).contains(advice));
+    }
+
     @Test
     void aFullBufferBlocksAndThenFails() throws Exception {
         Map<String, Object> options =
-                Map.of(ProducerConfig.BUFFER_MEMORY_CONFIG, 2_000, ProducerConfig.MAX_BLOCK_MS_CONFIG, 1_000);
+                Map.of(ProducerConfig.BUFFER_MEMORY_CONFIG, 2_000, ProducerConfig.MAX_BLOCK_MS_CONFIG, 200);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             AtomicReference<WriteFault> fault = new AtomicReference<>(new WriteFault.Reject(Reason.REASON_THROTTLED));
             cluster.plan((broker, partition, batch) -> fault.get());
+            ProducerFixture.awaitMetadata(producer);
             List<Future<RecordMetadata>> taken = new ArrayList<>();
             for (int i = 0; i < 14; i++) {
                 taken.add(producer.send(new ProducerRecord<>(TOPIC, "x".repeat(100))));
             }
-            BalsaException rejected = failure(producer.send(new ProducerRecord<>(TOPIC, "x".repeat(100))));
+            BalsaException rejected = awaitAdvice(producer, new ProducerRecord<>(TOPIC, "x".repeat(100)), "THROTTLED");
             assertInstanceOf(BufferExhaustedException.class, rejected);
             assertTrue(rejected.definitelyNotWritten());
-            assertTrue(message(rejected).contains("THROTTLED"), rejected.getMessage());
             fault.set(WriteFault.none());
             for (Future<RecordMetadata> future : taken) {
                 ProducerFixture.get(future);
             }
+            Awaitility.await().until(() -> producer.metrics().get("buffer-available-bytes") == 2_000);
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "after recovery")));
             assertEquals(15, cluster.values(P0).size());
         }
@@ -79,6 +117,7 @@ class ProducerLimitsTest {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 4);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             cluster.plan((broker, partition, batch) -> new WriteFault.DropRequest());
+            ProducerFixture.awaitMetadata(producer);
             assertFalse(producer.send(new ProducerRecord<>(TOPIC, "first")).isDone());
             long beforeBytes = liveHeapBytes();
             long startNanos = System.nanoTime();
@@ -117,7 +156,7 @@ class ProducerLimitsTest {
         // This would fit, but an earlier thread is waiting.
         assertFalse(budget.reserve(10, 1));
         budget.release(80);
-        large.join(5_000);
+        large.join();
         assertEquals(List.of(90), served);
         assertEquals(10, budget.freeBytes());
         assertFalse(budget.hasWaiters());
@@ -133,7 +172,7 @@ class ProducerLimitsTest {
         // This takes the lock, so the waiter is known to be parked.
         Awaitility.await().until(() -> budget.waitingThreads() == 1);
         budget.release(80);
-        waiting.join(5_000);
+        waiting.join();
         assertEquals(List.of(90), served);
         assertEquals(0, budget.waitingThreads());
     }
@@ -141,7 +180,7 @@ class ProducerLimitsTest {
     private static Thread waiting(MemoryBudget budget, int bytes, List<Integer> served) {
         Thread thread = new Thread(() -> {
             try {
-                if (budget.reserve(bytes, 10_000)) {
+                if (budget.reserve(bytes, HOUR_MS)) {
                     served.add(bytes);
                 }
             } catch (InterruptedException e) {
@@ -156,12 +195,15 @@ class ProducerLimitsTest {
     @Test
     void missingResponseTimesOutWithUnknownOutcome() {
         Map<String, Object> options = Map.of(
-                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 1_500,
-                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 1_500);
+                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, SKIPPED_MS,
+                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, SKIPPED_MS);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
-                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
+                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options, clock)) {
             cluster.plan((broker, partition, batch) -> new WriteFault.DropRequest());
-            BalsaException failure = failure(producer.send(new ProducerRecord<>(TOPIC, "one")));
+            Future<RecordMetadata> sent =
+                    awaitRequest(cluster, () -> producer.send(new ProducerRecord<>(TOPIC, "one")));
+            clock.skip(SKIPPED_MS);
+            BalsaException failure = failure(sent);
             assertInstanceOf(ClientTimeoutException.class, failure);
             assertFalse(failure.definitelyNotWritten());
         }
@@ -171,14 +213,17 @@ class ProducerLimitsTest {
     @Test
     void rejectedBatchTimesOutAsNotWritten() {
         Map<String, Object> options = Map.of(
-                ProducerConfig.RETRY_BACKOFF_MS_CONFIG, 60_000,
-                ProducerConfig.RETRY_BACKOFF_MAX_MS_CONFIG, 60_000,
-                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 1_500,
-                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 1_500);
+                ProducerConfig.RETRY_BACKOFF_MS_CONFIG, HOUR_MS,
+                ProducerConfig.RETRY_BACKOFF_MAX_MS_CONFIG, HOUR_MS,
+                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, SKIPPED_MS,
+                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, SKIPPED_MS);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
-                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
+                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options, clock)) {
             cluster.plan((broker, partition, batch) -> new WriteFault.Reject(Reason.REASON_QUORUM_LOST));
-            BalsaException failure = failure(producer.send(new ProducerRecord<>(TOPIC, "one")));
+            Future<RecordMetadata> sent = producer.send(new ProducerRecord<>(TOPIC, "one"));
+            Awaitility.await().until(() -> producer.metrics().get("response-total") == 1);
+            clock.skip(SKIPPED_MS);
+            BalsaException failure = failure(sent);
             assertInstanceOf(ClientTimeoutException.class, failure);
             assertTrue(failure.definitelyNotWritten());
             assertTrue(message(failure).contains("QUORUM_LOST"), failure.getMessage());
@@ -189,17 +234,13 @@ class ProducerLimitsTest {
     @Test
     void recordsAfterATimeoutGetThrough() throws Exception {
         for (WriteFault lost : List.of(new WriteFault.DropRequest(), new WriteFault.DropResponse())) {
-            Map<String, Object> options = Map.of(
-                    ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 1_500,
-                    ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 800);
             try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
-                    BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
+                    BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, TWO_ATTEMPTS, clock)) {
                 ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "zero")));
                 cluster.plan((broker, partition, batch) -> lost);
-                assertFalse(failure(producer.send(new ProducerRecord<>(TOPIC, "lost")))
-                        .definitelyNotWritten());
+                assertFalse(expire(cluster, producer).definitelyNotWritten());
                 cluster.plan((broker, partition, batch) -> WriteFault.none());
-                ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "one")));
+                sendAfterExpiry(producer);
                 ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "two")));
                 List<String> values = new ArrayList<>(cluster.values(P0));
                 values.remove("lost");
@@ -211,17 +252,13 @@ class ProducerLimitsTest {
     /** The connection that lost the record is still open, and must not be used for the next one. */
     @Test
     void recordAfterTimeoutAvoidsDeadConnection() throws Exception {
-        Map<String, Object> options = Map.of(
-                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 900,
-                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 600);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
-                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
+                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, TWO_ATTEMPTS, clock)) {
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "zero")));
             cluster.loseWrites(true);
-            assertFalse(
-                    failure(producer.send(new ProducerRecord<>(TOPIC, "lost"))).definitelyNotWritten());
+            assertFalse(expire(cluster, producer).definitelyNotWritten());
             cluster.loseWrites(false);
-            ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "one")));
+            sendAfterExpiry(producer);
             assertEquals(List.of("zero", "one"), cluster.values(P0));
         }
     }
@@ -231,11 +268,9 @@ class ProducerLimitsTest {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer =
                         ProducerFixture.producer(cluster, Map.of(ProducerConfig.MAX_BLOCK_MS_CONFIG, 100))) {
-            BalsaException failure = failure(producer.send(new ProducerRecord<>("nowhere", "one")));
+            BalsaException failure = awaitAdvice(producer, new ProducerRecord<>("nowhere", "one"), "no such topic");
             assertInstanceOf(ClientTimeoutException.class, failure);
-            assertTrue(message(failure).contains("no such topic"), failure.getMessage());
-            BalsaException outside = failure(producer.send(new ProducerRecord<>(TOPIC, 7, null, "one")));
-            assertTrue(message(outside).contains("has 1 partitions"), outside.getMessage());
+            awaitAdvice(producer, new ProducerRecord<>(TOPIC, 7, null, "one"), "has 1 partitions");
         }
     }
 
@@ -246,8 +281,7 @@ class ProducerLimitsTest {
             cluster.kill(1, null);
             try (BalsaProducer<String, String> producer =
                     ProducerFixture.producer(cluster, Map.of(ProducerConfig.MAX_BLOCK_MS_CONFIG, 100))) {
-                BalsaException failure = failure(producer.send(new ProducerRecord<>(TOPIC, "one")));
-                assertTrue(message(failure).contains("bootstrap.servers"), failure.getMessage());
+                awaitAdvice(producer, new ProducerRecord<>(TOPIC, "one"), "bootstrap.servers");
             }
         }
     }
@@ -271,35 +305,31 @@ class ProducerLimitsTest {
 
     @Test
     void evictsAndRefetchesIdleTopic() throws Exception {
-        AtomicLong aheadMs = new AtomicLong();
-        ClientClock clock = new ClientClock() {
-            @Override
-            public long nowMs() {
-                return ClientClock.SYSTEM.nowMs() + aheadMs.get();
-            }
-
-            @Override
-            public long wallMs() {
-                return ClientClock.SYSTEM.wallMs();
-            }
-        };
+        String metadataWait = "metadata-wait-time-ns-total";
+        Map<String, Object> options = Map.of(
+                ProducerConfig.METADATA_MAX_IDLE_CONFIG, 5 * HOUR_MS,
+                ProducerConfig.METADATA_MAX_AGE_CONFIG, 24 * HOUR_MS);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
-                BalsaProducer<String, String> producer = ProducerFixture.producer(
-                        cluster, Map.of(ProducerConfig.METADATA_MAX_IDLE_CONFIG, 5_000), clock)) {
+                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options, clock)) {
             cluster.createTopic("other", 1);
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "one")));
             ProducerFixture.get(producer.send(new ProducerRecord<>("other", "one")));
-            aheadMs.set(4_000);
+
+            // Counting requests would not show a cache hit, since a slow response also causes one.
+            double waited = producer.metrics().get(metadataWait);
+            clock.skip(4 * HOUR_MS);
             ProducerFixture.get(producer.send(new ProducerRecord<>("other", "two")));
-            int before = cluster.metadataCalls();
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "two")));
-            assertEquals(before, cluster.metadataCalls());
-            aheadMs.set(10_000);
+            assertEquals(waited, producer.metrics().get(metadataWait));
+
+            int before = cluster.metadataCalls();
+            clock.skip(6 * HOUR_MS);
             ProducerFixture.get(producer.send(new ProducerRecord<>("other", "three")));
             // The sender evicts at the end of an iteration, after completing futures. A second response proves that
             // an iteration which saw the new time has ended.
             ProducerFixture.get(producer.send(new ProducerRecord<>("other", "four")));
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, "three")));
+            assertTrue(producer.metrics().get(metadataWait) > waited);
             assertTrue(cluster.metadataCalls() > before);
             assertEquals(3, cluster.values(P0).size());
         }
@@ -356,7 +386,7 @@ class ProducerLimitsTest {
     void closeFlushesThenRejectsSends() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(2, 2)) {
             BalsaProducer<String, String> producer =
-                    ProducerFixture.producer(cluster, Map.of(ProducerConfig.LINGER_MS_CONFIG, 10_000));
+                    ProducerFixture.producer(cluster, Map.of(ProducerConfig.LINGER_MS_CONFIG, HOUR_MS));
             List<Future<RecordMetadata>> futures = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
                 futures.add(producer.send(new ProducerRecord<>(TOPIC, i % 2, null, Integer.toString(i))));
@@ -387,10 +417,7 @@ class ProducerLimitsTest {
     void flushOverridesLinger() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(
-                        cluster,
-                        Map.of(
-                                ProducerConfig.LINGER_MS_CONFIG, 60_000,
-                                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 120_000))) {
+                        cluster, Map.of(ProducerConfig.LINGER_MS_CONFIG, HOUR_MS))) {
             Future<RecordMetadata> future = producer.send(new ProducerRecord<>(TOPIC, "one"));
             assertFalse(future.isDone());
             producer.flush();

@@ -66,6 +66,7 @@ class ProducerMetricsTest {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
             cluster.plan((broker, partition, batch) -> new WriteFault.DropRequest());
+            ProducerFixture.awaitMetadata(producer);
             var _first = producer.send(new ProducerRecord<>(TOPIC, "x".repeat(400)));
             var _second = producer.send(new ProducerRecord<>(TOPIC, "x".repeat(400)));
             Map<String, Double> metrics = producer.metrics();

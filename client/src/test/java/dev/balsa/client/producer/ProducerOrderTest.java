@@ -1,6 +1,7 @@
 package dev.balsa.client.producer;
 
 import static dev.balsa.client.producer.ProducerFixture.P0;
+import static dev.balsa.client.producer.ProducerFixture.SKIPPED_MS;
 import static dev.balsa.client.producer.ProducerFixture.TOPIC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -11,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.balsa.client.BalsaException;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.client.fake.FakeCluster;
+import dev.balsa.client.fake.TestClock;
 import dev.balsa.client.fake.WriteFault;
 import dev.balsa.proto.v1.Reason;
 import java.nio.ByteBuffer;
@@ -26,6 +28,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -205,10 +208,11 @@ class ProducerOrderTest {
     /** The expired batch is still in the network when the next one is written. */
     @Test
     void delayedBatchIsFenced() throws Exception {
+        TestClock clock = new TestClock();
         Map<String, Object> options =
-                Map.of(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, 500, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, 500);
+                Map.of(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, SKIPPED_MS, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, SKIPPED_MS);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 2);
-                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options)) {
+                BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options, clock)) {
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 0, null, "zero")));
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 1, null, "zero")));
             AtomicReference<ByteBuffer> inFlight = new AtomicReference<>();
@@ -216,8 +220,10 @@ class ProducerOrderTest {
                 inFlight.set(batch.bytes());
                 return new WriteFault.DropRequest();
             });
-            assertFalse(failure(producer.send(new ProducerRecord<>(TOPIC, 0, null, "late")))
-                    .definitelyNotWritten());
+            Future<RecordMetadata> late = producer.send(new ProducerRecord<>(TOPIC, 0, null, "late"));
+            Awaitility.await().until(() -> inFlight.get() != null);
+            clock.skip(SKIPPED_MS);
+            assertFalse(failure(late).definitelyNotWritten());
             Map<Integer, List<Integer>> written = new ConcurrentHashMap<>();
             cluster.plan((broker, partition, batch) -> {
                 written.put(partition.partition(), List.of((int) batch.producerEpoch(), batch.baseSequence()));

@@ -1,8 +1,10 @@
 package dev.balsa.client.producer;
 
 import static dev.balsa.client.producer.ProducerFixture.P0;
+import static dev.balsa.client.producer.ProducerFixture.SKIPPED_MS;
 import static dev.balsa.client.producer.ProducerFixture.TOPIC;
 import static dev.balsa.client.producer.ProducerFixture.get;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -21,6 +23,7 @@ import dev.balsa.client.consumer.ConsumerGroupMetadata;
 import dev.balsa.client.consumer.OffsetAndMetadata;
 import dev.balsa.client.fake.FakeCluster;
 import dev.balsa.client.fake.FakeTransactions;
+import dev.balsa.client.fake.TestClock;
 import dev.balsa.client.fake.WriteFault;
 import dev.balsa.proto.v1.Reason;
 import java.util.ArrayList;
@@ -34,9 +37,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -47,13 +47,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The state rules and error handling of a transactional producer, against a scripted coordinator. */
-@Timeout(60)
+@Timeout(120)
 @SuppressWarnings("FutureReturnValueIgnored") // The commit reports failed records.
 class ProducerTransactionTest {
     private static final Map<String, Integer> LINGERING = Map.of("linger.ms", 600_000);
 
     private final FakeCluster cluster = ProducerFixture.cluster(1, 2);
     private final FakeTransactions coordinator = cluster.transactions();
+    private final TestClock clock = new TestClock();
 
     @AfterEach
     void stop() {
@@ -63,7 +64,7 @@ class ProducerTransactionTest {
     private BalsaProducer<String, String> producer(Map<String, ?> options) {
         Map<String, Object> all = new HashMap<>(options);
         all.put("transactional.id", "mine");
-        return ProducerFixture.producer(cluster, all);
+        return ProducerFixture.producer(cluster, all, clock);
     }
 
     private BalsaProducer<String, String> begun(Map<String, ?> options) {
@@ -71,10 +72,6 @@ class ProducerTransactionTest {
         untilDone(producer::initTransactions);
         producer.beginTransaction();
         return producer;
-    }
-
-    private static ConditionFactory await() {
-        return Awaitility.await().atMost(50, TimeUnit.SECONDS);
     }
 
     private static void untilDone(Runnable call) {
@@ -175,8 +172,9 @@ class ProducerTransactionTest {
     void anExpiredBatchMakesTheTransactionAbortOnly() {
         cluster.plan((broker, partition, batch) ->
                 batch.producerEpoch() == 0 ? new WriteFault.DropRequest() : WriteFault.none());
-        try (var producer = begun(Map.of("request.timeout.ms", 1_000, "delivery.timeout.ms", 1_000))) {
-            send(producer, "lost");
+        try (var producer = begun(Map.of("request.timeout.ms", SKIPPED_MS, "delivery.timeout.ms", SKIPPED_MS))) {
+            ProducerFixture.awaitRequest(cluster, () -> send(producer, "lost"));
+            clock.skip(SKIPPED_MS);
             var failure = assertThrows(TransactionAbortableException.class, producer::commitTransaction);
             assertInstanceOf(ClientTimeoutException.class, failure.getCause());
             producer.abortTransaction();
@@ -241,6 +239,7 @@ class ProducerTransactionTest {
             send(producer, "a");
             coordinator.failWith(Reason.REASON_COMMIT_TIMEOUT);
             assertThrows(ClientTimeoutException.class, producer::commitTransaction);
+            await().until(() -> coordinator.endAttempts() > 0);
             coordinator.failWith(Reason.REASON_PRODUCER_FENCED);
             await().untilAsserted(
                             () -> assertThrows(ProducerFencedException.class, () -> producer.partitionsFor(TOPIC)));

@@ -13,6 +13,11 @@ import dev.balsa.proto.v1.AcknowledgeType;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.ReceiveRequest;
 import dev.balsa.proto.v1.ReceiveResponse;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
@@ -40,6 +45,7 @@ class QueueWorkerTest {
             "jobs",
             endpoint -> InProcessChannelBuilder.forName(prefix + endpoint)
                     .directExecutor()
+                    .intercept(new OnlyFrozenCallsExpire(endpoint))
                     .build());
 
     QueueWorkerTest() throws IOException {
@@ -92,6 +98,15 @@ class QueueWorkerTest {
             assertInstanceOf(
                     OutOfMemoryError.class,
                     assertThrows(BalsaException.class, worker::await).getCause());
+        }
+    }
+
+    /** Removes the short deadline from the calls that get a response, so that a slow machine cannot miss it. */
+    private record OnlyFrozenCallsExpire(String endpoint) implements ClientInterceptor {
+        @Override
+        public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            boolean isFrozen = endpoint.startsWith("frozen") && method.equals(QueueServiceGrpc.getAcknowledgeMethod());
+            return next.newCall(method, isFrozen ? options : options.withDeadline(null));
         }
     }
 
