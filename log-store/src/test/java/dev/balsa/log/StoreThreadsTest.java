@@ -78,7 +78,7 @@ class StoreThreadsTest {
         private static void await(BlockingQueue<Long> reports, long ticket) throws InterruptedException {
             long acknowledged = 0;
             while (acknowledged < ticket) {
-                Long next = reports.poll(30, TimeUnit.SECONDS);
+                Long next = reports.poll(60, TimeUnit.SECONDS);
                 if (next == null) {
                     throw new IllegalStateException(
                             "ticket " + ticket + " was not acknowledged; the last one was " + acknowledged);

@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
@@ -32,10 +33,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The client against a server that is slow, silent or wrong. */
-@Timeout(60)
+@Timeout(180)
 class FaultyServerTest {
     private static final String SECRET = "very-secret";
-    private static final Duration PATIENT = Duration.ofSeconds(30);
+    private static final Duration PATIENT = Duration.ofSeconds(60);
 
     private HttpServer server;
 
@@ -74,6 +75,7 @@ class FaultyServerTest {
     }
 
     @Test
+    @Tag("full") // The upload must reach the server within the timeout that then ends it.
     void closesAnUploadThatTheServerDoesNotRead() throws Exception {
         CompletableFuture<InputStream> body = new CompletableFuture<>();
         server.createContext("/", exchange -> body.complete(exchange.getRequestBody()));
@@ -102,21 +104,24 @@ class FaultyServerTest {
     void neverInterruptsAReadOfTheContent() throws Exception {
         CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
         Thread caller = Thread.currentThread();
-        try (TimedRequest timed = new TimedRequest(Duration.ofSeconds(1))) {
-            InputStream body = timed.open(
-                    () -> new InputStream() {
-                        @Override
-                        public int read() {
-                            while (caller.getState() != Thread.State.BLOCKED
-                                    && !Thread.currentThread().isInterrupted()) {
-                                LockSupport.parkNanos(1_000_000);
+        // A request may time out before its read begins.
+        while (!interrupted.isDone()) {
+            try (TimedRequest timed = new TimedRequest(Duration.ofSeconds(1))) {
+                InputStream body = timed.open(
+                        () -> new InputStream() {
+                            @Override
+                            public int read() {
+                                while (caller.getState() != Thread.State.BLOCKED
+                                        && !Thread.currentThread().isInterrupted()) {
+                                    LockSupport.parkNanos(1_000_000);
+                                }
+                                interrupted.complete(Thread.currentThread().isInterrupted());
+                                return 0;
                             }
-                            interrupted.complete(Thread.currentThread().isInterrupted());
-                            return 0;
-                        }
-                    },
-                    1);
-            assertThrows(TimeoutException.class, () -> timed.run(0, body::read));
+                        },
+                        1);
+                assertThrows(TimeoutException.class, () -> timed.run(0, body::read));
+            }
         }
         assertFalse(interrupted.get());
     }

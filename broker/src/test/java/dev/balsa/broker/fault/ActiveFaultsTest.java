@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.testing.HangGuard;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ActiveFaultsTest {
-    private static final long LONG_MS = 60_000;
+    private static final long LONG_MS = ActiveFaults.MAX_LEASE_MS;
 
     private final AtomicInteger deaths = new AtomicInteger();
     private final ActiveFaults faults =
@@ -41,7 +42,7 @@ class ActiveFaultsTest {
         Thread syncing = Thread.ofVirtual().start(faults::failsSync);
         Awaitility.await().until(() -> lease.hits() > 0);
         assertEquals(List.of(lease), faults.heal(Set.of(lease.id())));
-        assertTrue(syncing.join(java.time.Duration.ofSeconds(20)));
+        assertTrue(syncing.join(HangGuard.TIMEOUT));
         assertEquals(List.of(), faults.heal(Set.of()));
     }
 

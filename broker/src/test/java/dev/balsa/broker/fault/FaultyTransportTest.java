@@ -14,16 +14,19 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class FaultyTransportTest {
-    private static final long LONG_MS = 60_000;
+    private static final long LONG_MS = ActiveFaults.MAX_LEASE_MS;
 
-    private final ActiveFaults faults = new ActiveFaults(System::nanoTime, new SplittableRandom(1), () -> {});
+    private final AtomicLong nanos = new AtomicLong();
+    private final ActiveFaults faults = new ActiveFaults(nanos::get, new SplittableRandom(1), () -> {});
     private final List<Long> sent = new CopyOnWriteArrayList<>();
     private final List<Integer> unreachable = new CopyOnWriteArrayList<>();
     private final List<Long> received = new ArrayList<>();
@@ -98,6 +101,7 @@ class FaultyTransportTest {
         for (long i = 50; i < 100; i++) {
             transport.send(2, message(i));
         }
+        nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(100));
         Awaitility.await().until(() -> sent.size() == 100);
         assertEquals(LongStream.range(0, 100).boxed().toList(), sent);
     }

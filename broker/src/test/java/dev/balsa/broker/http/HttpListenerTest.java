@@ -9,6 +9,7 @@ import dev.balsa.broker.config.BrokerConfig;
 import dev.balsa.broker.config.ConfigReader;
 import dev.balsa.broker.http.metrics.NodeMetrics;
 import dev.balsa.broker.http.metrics.Samples;
+import dev.balsa.broker.testing.HangGuard;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
 import java.net.Socket;
@@ -33,6 +34,7 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class HttpListenerTest implements NodeAccess {
@@ -42,6 +44,7 @@ class HttpListenerTest implements NodeAccess {
     private final CountDownLatch release = new CountDownLatch(1);
     private final AtomicInteger blocked = new AtomicInteger();
     private volatile NodeStatus status = new NodeStatus(true, List.of());
+    private Duration timeout = HangGuard.TIMEOUT;
     private HttpListener listener;
 
     @BeforeEach
@@ -84,20 +87,21 @@ class HttpListenerTest implements NodeAccess {
                         () -> client.sendAsync(request("/block").build(), HttpResponse.BodyHandlers.discarding()))
                 .limit(40)
                 .toList();
-        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> blocked.get() >= 16);
+        Awaitility.await().until(() -> blocked.get() >= 16);
         assertEquals("200 ok\n", get("/healthz"));
         assertTrue(get("/metrics").contains("\njvm_memory_used_bytes{"));
         assertEquals(16, blocked.get());
 
         release.countDown();
         Awaitility.await()
-                .atMost(Duration.ofSeconds(30))
                 .until(() -> responses.stream().allMatch(CompletableFuture::isDone));
         assertTrue(get("/nothing").startsWith("404 "));
     }
 
     @Test
+    @Tag("full") // Only the time tells the short idle timeout from the usual one.
     void idleConnectionsDoNotLockOutProbes() throws Exception {
+        timeout = Duration.ofSeconds(20);
         List<Socket> idle = new ArrayList<>();
         try {
             for (int i = 0; i < 300; i++) {
@@ -127,7 +131,7 @@ class HttpListenerTest implements NodeAccess {
     /** Announces a body without sending it. */
     private String post(String path, int bodyBytes) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", listener.port())) {
-            socket.setSoTimeout(20_000);
+            socket.setSoTimeout(60_000);
             String head = "POST " + path + " HTTP/1.1\r\nHost: x\r\nContent-Length: " + bodyBytes + "\r\n\r\n";
             socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
             return new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII);
@@ -141,7 +145,7 @@ class HttpListenerTest implements NodeAccess {
 
     private HttpRequest.Builder request(String path) {
         return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + listener.port() + path))
-                .timeout(Duration.ofSeconds(20));
+                .timeout(timeout);
     }
 
     @Override

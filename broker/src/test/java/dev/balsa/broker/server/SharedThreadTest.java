@@ -38,7 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The Raft event loop can share Netty's thread without either starving the other. */
-@Timeout(20)
+@Timeout(120)
 class SharedThreadTest {
     private static final long EVENT_NANOS = 100_000;
     private static final long NETWORK_PASS_NANOS = 40_000_000;
@@ -64,7 +64,7 @@ class SharedThreadTest {
                 MultiRaftHost host = host(network, 1, System::nanoTime)) {
             SocketAddress address = listenAndHangUp(network);
             keepBusy(host, () -> {});
-            for (int i = 0; i < 30; i++) {
+            for (int i = 0; i < 180; i++) {
                 try (Socket socket = new Socket()) {
                     socket.connect(address);
                     assertEquals(-1, socket.getInputStream().read());

@@ -19,7 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BrokerProcessTest {
     /** Ignores the configuration file, which becomes its {@code $0}. */
-    private static final List<String> SLEEPER = List.of("sh", "-c", "exec sleep 60");
+    private static final List<String> SLEEPER = List.of("sh", "-c", "exec sleep 600");
+
+    private static final Duration HANG_GUARD = Duration.ofSeconds(60);
 
     private static final int SESSION = 3;
     private static final int START = 19;
@@ -36,13 +38,13 @@ class BrokerProcessTest {
         ProcessHandle process = broker.startDetached(SLEEPER);
         try {
             Path name = Path.of("/proc", Long.toString(process.pid()), "comm");
-            await("the shell to become the broker")
+            await("the shell to become the broker").atMost(HANG_GUARD)
                     .until(() -> Files.readString(name).equals("sleep\n"));
             assertEquals(stat(ProcessHandle.current())[SESSION], stat(process)[SESSION]);
             assertEquals(IGNORED_SIGNALS, ignored(process) & IGNORED_SIGNALS);
             assertEquals(process, broker.running().orElseThrow());
         } finally {
-            assertFalse(broker.stop(process, Duration.ofSeconds(10)), "had to be killed");
+            assertFalse(broker.stop(process, HANG_GUARD), "had to be killed");
         }
         assertTrue(broker.running().isEmpty());
     }
@@ -59,7 +61,7 @@ class BrokerProcessTest {
                     process.pid() + " " + ticks * 1000 / TICKS_PER_SECOND,
                     Files.readString(directory.resolve("pid")).strip());
         } finally {
-            broker.stop(process, Duration.ofSeconds(10));
+            broker.stop(process, HANG_GUARD);
         }
     }
 
@@ -90,15 +92,15 @@ class BrokerProcessTest {
                         Long.parseLong(parent.inputReader().readLine()))
                 .orElseThrow();
         try {
-            await("the shell to be replaced")
+            await("the shell to be replaced").atMost(HANG_GUARD)
                     .until(() -> parent.info().arguments().map(List::of).equals(Optional.of(List.of("600"))));
             BrokerProcess broker = new BrokerProcess(directory);
             PidFile.in(directory).write(child);
             assertEquals(Optional.of(child), broker.running());
 
             child.destroyForcibly();
-            await("the zombie to count as stopped").until(() -> broker.running().isEmpty());
-            assertFalse(broker.stop(child, Duration.ofSeconds(10)), "had to be killed");
+            await("the zombie to count as stopped").atMost(HANG_GUARD).until(() -> broker.running().isEmpty());
+            assertFalse(broker.stop(child, HANG_GUARD), "had to be killed");
             Assumptions.assumingThat(Files.exists(Path.of("/bin/ps")), () -> {
                 assertTrue(Processes.isZombieByPs(child));
                 assertFalse(Processes.isZombieByPs(parent.toHandle()));

@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
+@Timeout(120)
 class ParallelIoTest {
     private static List<Integer> numbers(int count) {
         return IntStream.range(0, count).boxed().toList();
@@ -99,7 +99,7 @@ class ParallelIoTest {
 
     private static boolean await(CountDownLatch latch) throws IOException {
         try {
-            return latch.await(10, TimeUnit.SECONDS);
+            return latch.await(60, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             throw new IOException(e);
         }

@@ -17,10 +17,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,6 +39,7 @@ class SegmentConcurrencyTest {
 
     private final List<Entry> entries = new ArrayList<>();
     private final AtomicBoolean done = new AtomicBoolean();
+    private final CountDownLatch reading = new CountDownLatch(2);
 
     @Test
     void readers_see_only_complete_and_correct_entries() throws Exception {
@@ -59,6 +62,8 @@ class SegmentConcurrencyTest {
                     int to = Math.min(COUNT, from + 1 + random.nextInt(20));
                     log.append(entries.subList(from, to));
                     from = to;
+                    // The writer could otherwise finish before a reader is scheduled.
+                    assertTrue(from < COUNT / 2 || reading.await(60, TimeUnit.SECONDS), "a reader is stuck");
                     if (random.nextInt(10) == 0) {
                         log.force();
                     }
@@ -108,6 +113,9 @@ class SegmentConcurrencyTest {
             if (end.nextOffset() == 0) {
                 Thread.onSpinWait();
                 continue;
+            }
+            if (reads == 0) {
+                reading.countDown();
             }
             long index = random.nextInt(4) == 0 ? end.lastIndex() : 1 + random.nextLong(end.lastIndex());
             check(index, log.readFromIndex(index, random.nextInt(30_000)));

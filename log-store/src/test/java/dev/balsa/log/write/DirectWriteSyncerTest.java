@@ -98,7 +98,7 @@ class DirectWriteSyncerTest {
         CyclicBarrier both = barrier;
         try {
             if (both != null) {
-                both.await(10, TimeUnit.SECONDS);
+                both.await(60, TimeUnit.SECONDS);
             }
         } catch (InterruptedException | BrokenBarrierException | TimeoutException alone) {
             throw new IOException("the other sync has not begun", alone);

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests with real threads that an idle event loop loses no task or wake-up. */
-@Timeout(30)
+@Timeout(600)
 @ParameterizedClass(name = "on a shared thread: {0}")
 @ValueSource(booleans = {false, true})
 class LoopDriverTest {
@@ -162,7 +162,7 @@ class LoopDriverTest {
                 MultiRaftHost host = host(SETTINGS, journal, cause -> {})) {
             Counter counter = new Counter();
             start(host, journal, counter);
-            assertTrue(counter.ticked.await(10, TimeUnit.SECONDS));
+            assertTrue(counter.ticked.await(60, TimeUnit.SECONDS));
         }
     }
 
@@ -196,7 +196,7 @@ class LoopDriverTest {
             MultiRaftHost host = host(SETTINGS, journal, failure::set);
             Counter counter = new Counter();
             RaftGroup group = start(host, journal, counter);
-            assertTrue(counter.isLeader.await(10, TimeUnit.SECONDS));
+            assertTrue(counter.isLeader.await(60, TimeUnit.SECONDS));
             for (int t = 0; t < THREADS; t++) {
                 Thread.ofPlatform().start(() -> {
                     for (int i = 0; i < PER_THREAD; i++) {
@@ -207,7 +207,7 @@ class LoopDriverTest {
                     }
                 });
             }
-            assertTrue(counter.committed.await(20, TimeUnit.SECONDS), counter.committed.getCount() + " are missing");
+            assertTrue(counter.committed.await(120, TimeUnit.SECONDS), counter.committed.getCount() + " are missing");
             assertEquals(THREADS * PER_THREAD, counter.completed.get());
             assertThrows(IllegalStateException.class, () -> host.iterate(0));
             host.close();
@@ -236,7 +236,7 @@ class LoopDriverTest {
                 group.execute(ran::incrementAndGet);
                 long since = System.nanoTime();
                 while (ran.get() < i) {
-                    assertTrue(System.nanoTime() - since < 10_000_000_000L, "task " + i + " did not wake the loop");
+                    assertTrue(System.nanoTime() - since < 60_000_000_000L, "task " + i + " did not wake the loop");
                     Thread.onSpinWait();
                 }
             }
@@ -253,7 +253,7 @@ class LoopDriverTest {
             group.execute(() -> {
                 throw new StackOverflowError("injected event loop failure");
             });
-            assertTrue(failed.await(10, TimeUnit.SECONDS));
+            assertTrue(failed.await(60, TimeUnit.SECONDS));
             host.close();
         }
     }

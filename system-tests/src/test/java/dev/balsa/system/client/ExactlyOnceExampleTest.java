@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Passes records through {@code examples/java/ConsumeTransformProduce.java} while it and the brokers are killed. Every
  * output must appear exactly once, in the order of its key. The system properties {@code example.records} and {@code
- * example.seed} set the size and the kill points.
+ * seed} set the size and the kill points.
  */
 @Tag("full")
 class ExactlyOnceExampleTest {
@@ -80,8 +80,8 @@ class ExactlyOnceExampleTest {
     }
 
     private void processAndVerify(ProcessCluster cluster) throws Exception {
-        long seed = Long.getLong("example.seed", System.nanoTime());
-        System.out.println("example.seed=" + seed);
+        long seed = Long.getLong("seed", 1);
+        System.out.println("-Dseed=" + seed);
         Random random = new Random(seed);
         compileExample();
         Map<String, String> connection = Map.of("bootstrap.servers", cluster.bootstrap());

@@ -17,12 +17,10 @@ import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server with fixed responses stands in for the control API. */
-@Tag("full")
 class CheckTest {
     private final Map<String, Object> responses = new ConcurrentHashMap<>();
     private final Map<String, String> requests = new ConcurrentHashMap<>();

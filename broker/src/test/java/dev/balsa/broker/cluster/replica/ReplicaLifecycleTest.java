@@ -61,7 +61,6 @@ import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.PeerTransport;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -235,7 +234,7 @@ class ReplicaLifecycleTest {
     }
 
     private void runWorkUntilNoTaskIsLeft() {
-        Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> {
+        Awaitility.await().until(() -> {
             runWork();
             return images.tasks().isEmpty();
         });
@@ -317,7 +316,7 @@ class ReplicaLifecycleTest {
         runWork();
         commit(new TopicDeleted(TOPIC));
         work.remove().run();
-        Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> !work.isEmpty());
+        Awaitility.await().until(() -> !work.isEmpty());
         instance().lifecycle.close();
         runWork();
         restart();
@@ -373,7 +372,7 @@ class ReplicaLifecycleTest {
                         .map(log -> log.descriptor().initialConfiguration())
                         .toList());
         commit(new ReplicasChanged(MINE, List.of(OTHER)), new ReplicasChanged(NOT_MINE, List.of(OTHER)));
-        Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> {
+        Awaitility.await().until(() -> {
             instance().lifecycle.retry();
             runWork();
             return images.tasks().keySet().equals(Set.of(MINE));
@@ -425,7 +424,7 @@ class ReplicaLifecycleTest {
         commit(
                 new TopicCreated("t", again, 1, new TreeMap<>()),
                 new PartitionCreated(again, new PartitionImage(0, newGroup, List.of(SELF))));
-        Awaitility.await().atMost(Duration.ofSeconds(10)).until(() -> {
+        Awaitility.await().until(() -> {
             instance().lifecycle.retry();
             runWork();
             return images.tasks().isEmpty();

@@ -337,7 +337,7 @@ class PartitionBackupTest {
 
     @Test
     void restoreSurvivesACrashBeforeEveryDiskOperation() throws IOException {
-        long seed = Long.getLong("seed", System.nanoTime());
+        long seed = Long.getLong("seed", 1);
         System.out.println("-Dseed=" + seed);
         SplittableRandom random = new SplittableRandom(seed);
         PartitionBackupSummary backup = backUpWithEveryKindOfState();

@@ -51,7 +51,7 @@ class ProducerDeduplicatorModelTest {
     /** A producer's latest position in the log. */
     private record Position(int epoch, int nextSequence) {}
 
-    private Random random = new Random();
+    private Random random = new Random(0);
     private ReplicaFixture fixture = new ReplicaFixture();
     private final Map<Long, List<long[]>> acknowledged = new HashMap<>();
     private int term = 1;

@@ -19,19 +19,17 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Handshakes and protocol violations on inbound peer connections. */
-@Timeout(30)
+@Timeout(120)
 class ConnectionAcceptorTest {
     private static final PeerIdentity PEER = new PeerIdentity(TestBroker.CLUSTER, 2, new UUID(2, 2));
 
@@ -74,7 +72,7 @@ class ConnectionAcceptorTest {
     }
 
     private Status status() throws Exception {
-        return ended.get(10, TimeUnit.SECONDS);
+        return ended.get();
     }
 
     private void hello(PeerHello hello) {
@@ -99,7 +97,7 @@ class ConnectionAcceptorTest {
         PeerHello expected = PeerHandshake.hello(broker.identity, ConnectionType.DATA).toBuilder()
                 .setMaxBatchBytes(TestBroker.MAX_BATCH_BYTES)
                 .build();
-        assertEquals(expected, helloResponse.get(10, TimeUnit.SECONDS));
+        assertEquals(expected, helloResponse.get());
     }
 
     @Test
@@ -229,7 +227,7 @@ class ConnectionAcceptorTest {
     @Test
     void newConnectionReplacesOlderOne() throws Exception {
         hello(PeerHandshake.hello(PEER, ConnectionType.CONTROL));
-        helloResponse.get(10, TimeUnit.SECONDS);
+        helloResponse.get();
         StreamObserver<LaneRequest> newer = PeerServiceGrpc.newStub(channel).lane(new StreamObserver<>() {
             @Override
             public void onNext(LaneResponse response) {}
@@ -248,6 +246,6 @@ class ConnectionAcceptorTest {
                 .setFrame(PeerFrame.newBuilder()
                         .addClaims(LeadershipClaim.newBuilder().setGroupId(3).setTerm(2)))
                 .build());
-        await().atMost(Duration.ofSeconds(10)).until(() -> broker.leaderships.leadership(new RaftGroupId(3)) != null);
+        await().until(() -> broker.leaderships.leadership(new RaftGroupId(3)) != null);
     }
 }

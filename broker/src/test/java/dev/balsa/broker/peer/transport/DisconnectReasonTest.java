@@ -13,13 +13,12 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Classifies the statuses that gRPC reports for real socket failures. */
-@Timeout(30)
+@Timeout(120)
 class DisconnectReasonTest {
     private static final PeerHello HELLO =
             PeerHandshake.hello(new PeerIdentity(TestBroker.CLUSTER, 1, new UUID(1, 1)), ConnectionType.CONTROL);
@@ -39,7 +38,7 @@ class DisconnectReasonTest {
     }
 
     private PeerStream connect(int port) {
-        RaftChannels channels = new NettyRaftChannels(TransportSettings.DEFAULT, loops, ChannelSecurity.PLAINTEXT);
+        RaftChannels channels = new NettyRaftChannels(TestBroker.PATIENT, loops, ChannelSecurity.PLAINTEXT);
         PeerStream connection =
                 new PeerStream(channels.open(new Endpoint("127.0.0.1", port)), new PeerStream.Listener() {
                     @Override
@@ -58,7 +57,7 @@ class DisconnectReasonTest {
     }
 
     private void assertReason(DisconnectReason expected, PeerStream connection) throws Exception {
-        Status status = ended.get(20, TimeUnit.SECONDS);
+        Status status = ended.get();
         assertEquals(expected, DisconnectReason.of(status), () -> status + ", cause " + status.getCause());
         connection.close("the test is over");
     }
@@ -88,7 +87,7 @@ class DisconnectReasonTest {
         try (TestBroker broker = new TestBroker(2, 0);
                 ServerSocket socket = listen()) {
             CompletableFuture<PeerHello> response = new CompletableFuture<>();
-            RaftChannels channels = new NettyRaftChannels(TransportSettings.DEFAULT, loops, ChannelSecurity.PLAINTEXT);
+            RaftChannels channels = new NettyRaftChannels(TestBroker.PATIENT, loops, ChannelSecurity.PLAINTEXT);
             PeerStream connection = new PeerStream(
                     channels.open(new Endpoint("127.0.0.1", socket.getLocalPort())), new PeerStream.Listener() {
                         @Override
@@ -109,7 +108,7 @@ class DisconnectReasonTest {
             Socket server = new Socket("127.0.0.1", broker.port());
             Thread.ofPlatform().daemon().start(() -> relay(client, server));
             Thread.ofPlatform().daemon().start(() -> relay(server, client));
-            assertEquals(2, response.get(20, TimeUnit.SECONDS).getBrokerId());
+            assertEquals(2, response.get().getBrokerId());
             client.shutdownOutput();
             assertReason(DisconnectReason.RESET, connection);
             client.close();

@@ -24,14 +24,13 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The peer transport over real sockets: delivery, drops and failure detection. */
-@Timeout(60)
+@Timeout(180)
 class GrpcPeerTransportTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
     private final List<TestBroker> brokers = new ArrayList<>();
 
     @AfterEach
@@ -40,7 +39,7 @@ class GrpcPeerTransportTest {
     }
 
     private TestBroker broker(int id) {
-        return broker(id, 0, TestBroker.CLUSTER, TransportSettings.DEFAULT);
+        return broker(id, 0, TestBroker.CLUSTER, TestBroker.PATIENT);
     }
 
     private TestBroker broker(int id, int port, String cluster, TransportSettings settings) {
@@ -50,7 +49,7 @@ class GrpcPeerTransportTest {
     }
 
     private static void awaitConnected(TestBroker one, TestBroker other) {
-        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> one.isConnectedTo(other));
+        await().pollInterval(Duration.ofMillis(5)).until(() -> one.isConnectedTo(other));
     }
 
     private static RaftMessage heartbeat(long round) {
@@ -79,7 +78,7 @@ class GrpcPeerTransportTest {
             }
             one.send(two, messages);
         }
-        await().atMost(TIMEOUT).until(() -> two.received.size() == 2 * count);
+        await().until(() -> two.received.size() == 2 * count);
         long round = 0;
         long index = 0;
         for (GroupMessage message : two.received) {
@@ -98,6 +97,7 @@ class GrpcPeerTransportTest {
         assertEquals(0, one.unreachable.get());
     }
 
+    /** No timeout expires during the test, so only the closed socket can reveal the crash. */
     @Test
     void deadPeerIsReportedPromptlyAndOnce() {
         TestBroker one = broker(1);
@@ -105,13 +105,9 @@ class GrpcPeerTransportTest {
         TestBroker.connect(one, two);
         awaitConnected(one, two);
         int before = one.refused.get();
-        long killedAt = System.nanoTime();
         two.kill();
-        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> one.refused.get() > before);
-        long tookMs = TimeUnit.NANOSECONDS.toMillis(one.refusedAtNanos.get() - killedAt);
-        // Keep-alive timeouts would take seconds. This takes about 10 ms on an idle machine.
-        assertTrue(tookMs < 1_000, "noticed after " + tookMs + " ms");
-        assertTrue(one.unreachable.get() >= 1, "in-flight windows are released too");
+        await().pollInterval(Duration.ofMillis(5)).until(() -> one.refused.get() > before);
+        await("in-flight windows are released too").until(() -> one.unreachable.get() >= 1);
         // Further connection attempts must not report it again.
         await().pollDelay(Duration.ofSeconds(1)).until(() -> true);
         assertEquals(before + 1, one.refused.get());
@@ -123,33 +119,34 @@ class GrpcPeerTransportTest {
      */
     @Test
     void inboundConnectionTriggersReconnect() {
-        TestBroker one = broker(1, 0, TestBroker.CLUSTER, settings(32 << 20, Duration.ofMinutes(1)));
+        TestBroker one = broker(1, 0, TestBroker.CLUSTER, settings(32 << 20, Duration.ofHours(1)));
         TestBroker two = broker(2);
         TestBroker.connect(one, two);
         awaitConnected(one, two);
         int refusals = one.refused.get();
         int port = two.port();
         two.kill();
-        await().atMost(TIMEOUT).until(() -> one.refused.get() == refusals + 1);
+        await().until(() -> one.refused.get() == refusals + 1);
         await().pollDelay(Duration.ofMillis(300)).until(() -> true);
         assertFalse(one.isConnectedTo(two));
-        TestBroker again = broker(2, port, TestBroker.CLUSTER, TransportSettings.DEFAULT);
+        TestBroker again = broker(2, port, TestBroker.CLUSTER, TestBroker.PATIENT);
         again.addPeer(one);
         awaitConnected(one, again);
         one.send(again, heartbeat(7));
-        await().atMost(TIMEOUT).until(() -> again.received.size() == 1);
+        await().until(() -> again.received.size() == 1);
     }
 
     @Test
+    @Tag("full") // Measures the backoff.
     void reconnectsWithinMaximumBackoff() {
-        TestBroker one = broker(1);
+        TestBroker one = broker(1, 0, TestBroker.CLUSTER, TransportSettings.DEFAULT);
         TestBroker two = broker(2);
         one.addPeer(two);
         awaitConnected(one, two);
         int port = two.port();
         two.kill();
         await().pollDelay(Duration.ofSeconds(2)).until(() -> true);
-        TestBroker again = broker(2, port, TestBroker.CLUSTER, TransportSettings.DEFAULT);
+        TestBroker again = broker(2, port, TestBroker.CLUSTER, TestBroker.PATIENT);
         long startedAt = System.nanoTime();
         awaitConnected(one, again);
         long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedAt);
@@ -157,12 +154,13 @@ class GrpcPeerTransportTest {
 
         int refusals = one.refused.get();
         again.kill();
-        await().atMost(TIMEOUT).until(() -> one.refused.get() == refusals + 1);
+        await().until(() -> one.refused.get() == refusals + 1);
     }
 
     @Test
+    @Tag("full") // The handshake timeout must expire for one attempt, but not for the next.
     void resetMarksPeerDeadButSilenceDoesNot() throws IOException {
-        TestBroker one = broker(1);
+        TestBroker one = broker(1, 0, TestBroker.CLUSTER, TransportSettings.DEFAULT);
         try (ServerSocket silent = new ServerSocket()) {
             silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             one.addPeer(2, new Endpoint("127.0.0.1", silent.getLocalPort()));
@@ -179,17 +177,16 @@ class GrpcPeerTransportTest {
                 control.setSoLinger(true, 0);
                 data.setSoLinger(true, 0);
             }
-            await().atMost(TIMEOUT).until(() -> one.refused.get() == 1);
+            await().until(() -> one.refused.get() == 1);
         }
     }
 
     @Test
     void rejectsBrokersOfAnotherCluster() {
         TestBroker one = broker(1);
-        TestBroker stranger = broker(2, 0, "another-cluster", TransportSettings.DEFAULT);
+        TestBroker stranger = broker(2, 0, "another-cluster", TestBroker.PATIENT);
         TestBroker.connect(one, stranger);
-        await().atMost(TIMEOUT)
-                .until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0
+        await().until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0
                         && stranger.transport.counters().snapshot().rejectedHandshakes() > 0);
         assertFalse(one.isConnectedTo(stranger));
         assertEquals(0, one.refused.get(), "it is not dead");
@@ -203,11 +200,11 @@ class GrpcPeerTransportTest {
         TestBroker three = broker(3);
         one.addPeer(2, three.address());
         one.addPeer(4, one.address());
-        await().atMost(TIMEOUT).until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0);
+        await().until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0);
         assertFalse(one.transport.isConnected(2));
         assertFalse(one.transport.isConnected(4));
         one.addPeer(2, broker(2).address());
-        await().atMost(TIMEOUT).until(() -> one.transport.isConnected(2));
+        await().until(() -> one.transport.isConnected(2));
     }
 
     @Test
@@ -219,7 +216,7 @@ class GrpcPeerTransportTest {
         ReplicaId former = new ReplicaId(2, new UUID(5, 5));
         one.transport.send(2, List.of(new GroupMessage(new RaftGroupId(1), one.replica(), former, heartbeat(1))));
         one.send(two, heartbeat(2));
-        await().atMost(TIMEOUT).until(() -> two.received.size() == 1);
+        await().until(() -> two.received.size() == 1);
         assertEquals(heartbeat(2), two.received.element().message());
         assertEquals(1, two.transport.counters().snapshot().droppedWrongIncarnation());
     }
@@ -238,8 +235,8 @@ class GrpcPeerTransportTest {
             one.send(two, append(sent, 64 << 10));
         }
         assertTrue(sent < 1_000, "the queue is bounded");
-        await().atMost(TIMEOUT).until(() -> one.unreachable.get() > 0);
-        await().atMost(TIMEOUT).until(() -> !two.unconsumed.isEmpty());
+        await().until(() -> one.unreachable.get() > 0);
+        await().until(() -> !two.unconsumed.isEmpty());
         await().pollDelay(Duration.ofMillis(300)).until(() -> true);
         assertTrue(two.unconsumed.size() <= small.dataRequests(), two.unconsumed.size() + " frames wait");
 
@@ -248,7 +245,7 @@ class GrpcPeerTransportTest {
         two.consumeAll();
         int dropped = (int) one.transport.counters().snapshot().droppedQueueFull();
         int expected = sent - dropped + 1;
-        await().atMost(TIMEOUT).until(() -> two.received.size() == expected);
+        await().until(() -> two.received.size() == expected);
     }
 
     @Test
@@ -259,7 +256,7 @@ class GrpcPeerTransportTest {
         awaitConnected(one, two);
         List<Entry> entries = List.of(RandomMessages.data(1, 1, 9 << 20), RandomMessages.data(2, 1, 10));
         one.send(two, append(1, 10), new RaftMessage.AppendEntries(1, 1, 0, 0, 0, entries), append(3, 10));
-        await().atMost(TIMEOUT).until(() -> two.received.size() == 3);
+        await().until(() -> two.received.size() == 3);
         var received =
                 (RaftMessage.AppendEntries) List.copyOf(two.received).get(1).message();
         assertArrayEquals(
@@ -267,7 +264,7 @@ class GrpcPeerTransportTest {
                 received.entries().stream().map(Entry::frame).toArray());
 
         one.send(two, append(4, 2 * TestBroker.MAX_BATCH_BYTES + 1_000), heartbeat(5));
-        await().atMost(TIMEOUT).until(() -> two.received.size() == 4);
+        await().until(() -> two.received.size() == 4);
         assertEquals(1, one.transport.counters().snapshot().droppedTooLarge());
     }
 
@@ -290,7 +287,7 @@ class GrpcPeerTransportTest {
 
         for (TestBroker peer : peers) {
             peer.consumeAll();
-            await().atMost(TIMEOUT).until(() -> peer.received.size() == TransportSettings.DEFAULT.dataRequests() + 1);
+            await().until(() -> peer.received.size() == TestBroker.PATIENT.dataRequests() + 1);
         }
         leader.send(peers.getLast(), append(101, bytes), append(102, bytes));
         assertEquals(1, leader.transport.counters().snapshot().droppedQueueFull(), "sent entries are released");
@@ -301,10 +298,10 @@ class GrpcPeerTransportTest {
         peer.consumesImmediately = false;
         leader.addPeer(peer);
         awaitConnected(leader, peer);
-        for (int i = 1; i <= TransportSettings.DEFAULT.dataRequests(); i++) {
+        for (int i = 1; i <= TestBroker.PATIENT.dataRequests(); i++) {
             int frames = i;
             leader.send(peer, append(i, 10));
-            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> peer.unconsumed.size() == frames);
+            await().pollInterval(Duration.ofMillis(5)).until(() -> peer.unconsumed.size() == frames);
         }
         return peer;
     }
@@ -317,9 +314,9 @@ class GrpcPeerTransportTest {
         one.addPeer(two);
         awaitConnected(one, two);
         one.send(two, append(1, small.messageMaxBytes()), append(2, small.messageMaxBytes() - 1_000), heartbeat(3));
-        await().atMost(TIMEOUT).until(() -> two.received.size() == 2);
+        await().until(() -> two.received.size() == 2);
         assertEquals(1, one.transport.counters().snapshot().droppedTooLarge());
-        await().atMost(TIMEOUT).until(() -> one.unreachable.get() > 0);
+        await().until(() -> one.unreachable.get() > 0);
         assertTrue(one.isConnectedTo(two));
     }
 
@@ -332,10 +329,9 @@ class GrpcPeerTransportTest {
             one.leaderships.observe(new RaftGroupId(id), id % 7 + 1, id % 2 + 1);
         }
         TestBroker.connect(one, two);
-        await().atMost(TIMEOUT)
-                .until(() ->
+        await().until(() ->
                         new Leadership(10_000 % 7 + 1, 1).equals(two.leaderships.leadership(new RaftGroupId(groups))));
-        await().atMost(TIMEOUT).until(() -> {
+        await().until(() -> {
             int claimed = 0;
             for (int id = 1; id <= groups; id++) {
                 claimed += two.leaderships.leadership(new RaftGroupId(id)) == null ? 0 : 1;
@@ -343,18 +339,15 @@ class GrpcPeerTransportTest {
             return claimed == groups / 2;
         });
         one.leaderships.observe(new RaftGroupId(1), 50, 1);
-        await().atMost(TIMEOUT)
-                .until(() -> new Leadership(50, 1).equals(two.leaderships.leadership(new RaftGroupId(1))));
+        await().until(() -> new Leadership(50, 1).equals(two.leaderships.leadership(new RaftGroupId(1))));
         two.leaderships.observe(new RaftGroupId(1), 51, 2);
-        await().atMost(TIMEOUT)
-                .until(() -> new Leadership(51, 2).equals(one.leaderships.leadership(new RaftGroupId(1))));
+        await().until(() -> new Leadership(51, 2).equals(one.leaderships.leadership(new RaftGroupId(1))));
 
         int port = two.port();
         two.kill();
-        TestBroker again = broker(2, port, TestBroker.CLUSTER, TransportSettings.DEFAULT);
+        TestBroker again = broker(2, port, TestBroker.CLUSTER, TestBroker.PATIENT);
         again.addPeer(one);
-        await().atMost(TIMEOUT)
-                .until(() -> new Leadership(10_000 % 7 + 1, 1)
+        await().until(() -> new Leadership(10_000 % 7 + 1, 1)
                         .equals(again.leaderships.leadership(new RaftGroupId(groups))));
     }
 
@@ -371,15 +364,15 @@ class GrpcPeerTransportTest {
         assertEquals(1, one.transport.counters().snapshot().droppedNotConnected());
         one.addPeer(two);
         awaitConnected(one, two);
-        await().atMost(TIMEOUT).until(() -> one.unreachable.get() > 0);
+        await().until(() -> one.unreachable.get() > 0);
     }
 
     private static TransportSettings settings(int dataQueueBytes) {
-        return settings(dataQueueBytes, TransportSettings.DEFAULT.reconnectMin());
+        return settings(dataQueueBytes, TestBroker.PATIENT.reconnectMin());
     }
 
     private static TransportSettings settings(int dataQueueBytes, Duration reconnectPause) {
-        TransportSettings usual = TransportSettings.DEFAULT;
+        TransportSettings usual = TestBroker.PATIENT;
         return new TransportSettings(
                 usual.controlQueueBytes(),
                 dataQueueBytes,

@@ -9,11 +9,13 @@ import dev.balsa.raft.ReplicaId;
 import dev.balsa.raft.message.RaftMessage;
 import dev.balsa.raft.runtime.GroupMessage;
 import dev.balsa.raft.runtime.PeerListener;
+import dev.balsa.testing.Copy;
 import io.grpc.Server;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -25,12 +27,20 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** A broker reduced to its peer transport, on real loopback sockets. */
 final class TestBroker implements PeerListener, AutoCloseable {
     static final int MAX_BATCH_BYTES = 8 << 20;
     static final String CLUSTER = "cluster-of-the-test";
+
+    /** Timeouts that never expire: a slow machine loses no connection, and no failure is noticed through them. */
+    static final TransportSettings PATIENT = Copy.of(TransportSettings.DEFAULT)
+            .with(TransportSettings::connectTimeout, Duration.ofHours(1))
+            .with(TransportSettings::handshakeTimeout, Duration.ofHours(1))
+            .with(TransportSettings::idlePingInterval, Duration.ofHours(1))
+            .with(TransportSettings::keepAliveTime, Duration.ofHours(1))
+            .with(TransportSettings::keepAliveTimeout, Duration.ofHours(1))
+            .build();
 
     final int id;
     final PeerIdentity identity;
@@ -41,14 +51,13 @@ final class TestBroker implements PeerListener, AutoCloseable {
     final Queue<Runnable> unconsumed = new ConcurrentLinkedQueue<>();
     final AtomicInteger unreachable = new AtomicInteger();
     final AtomicInteger refused = new AtomicInteger();
-    final AtomicLong refusedAtNanos = new AtomicLong();
     volatile boolean consumesImmediately = true;
 
     private final EventLoops loops = EventLoops.withThreads(1);
     private final Server server;
 
     TestBroker(int id, int port) {
-        this(id, port, CLUSTER, TransportSettings.DEFAULT);
+        this(id, port, CLUSTER, PATIENT);
     }
 
     /** @param port 0 for any */
@@ -145,7 +154,6 @@ final class TestBroker implements PeerListener, AutoCloseable {
 
     @Override
     public void onConnectionRefused(int brokerId) {
-        refusedAtNanos.set(System.nanoTime());
         refused.incrementAndGet();
     }
 

@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -256,7 +255,7 @@ class RocksStateStoreTest {
                         String.valueOf(e.getMessage()).contains("No such file"),
                         "expected only an early flush failure: " + e);
             }
-            Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> rocks.failure() != null);
+            Awaitility.await().until(() -> rocks.failure() != null);
             assertTrue(String.valueOf(rocks.failure()).contains("No such file"), rocks.failure());
         }
     }

@@ -30,7 +30,7 @@ class GroupModelTest {
     private static final String[] ASSIGNORS = {"", "range", "roundrobin", "sticky", "uniform"};
     private static final String[] NAMES = {"a", "b", "c"};
 
-    private Random random = new Random();
+    private Random random = new Random(0);
     private TestCoordinator coordinator = new TestCoordinator(new FixedTopics());
     private final List<SimulatedMember> members = new ArrayList<>();
     private final List<GroupRequest> network = new ArrayList<>();

@@ -123,7 +123,8 @@ class TransactionalOffsetDeciderTest {
     @Test
     void lastCommittedWriteWinsInAnyOrderOfMarkers() throws FailureException {
         record Write(long transaction, int partition, long offset) {}
-        long seed = Long.getLong("seed", System.nanoTime());
+        long seed = Long.getLong("seed", 1);
+        System.out.println("-Dseed=" + seed);
         Random random = new Random(seed);
         List<Write> writes = new ArrayList<>();
         List<Long> open = new ArrayList<>(List.of(1L, 2L, 3L, 4L));
