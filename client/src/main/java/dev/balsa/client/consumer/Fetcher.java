@@ -134,6 +134,8 @@ final class Fetcher {
                     context.refresher().requestUpdate(nowMs);
                 } catch (InvalidTopicException e) {
                     partition.fail(e);
+                    // No response will wake the event loop, so that the poll can report the failure.
+                    inbox.execute(() -> {});
                 }
             }
         }

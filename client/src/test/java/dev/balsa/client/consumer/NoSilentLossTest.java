@@ -355,11 +355,13 @@ class NoSilentLossTest {
     }
 
     @Test
-    @Tag("full") // The poll reports the error only after the event loop's longest wait.
-    void pollRejectsAnIllegalTopicName() {
+    @Tag("full") // Without a wakeup, the poll would report the error after the event loop's longest wait, 10 s.
+    void pollRejectsAnIllegalTopicNameAtOnce() {
         BalsaConsumer<String, String> reader = consumer();
         reader.assign(List.of(new TopicPartition("no spaces", 0)));
+        long startNanos = System.nanoTime();
         assertThrows(InvalidTopicException.class, () -> reader.poll(LONG));
+        assertTrue(Duration.ofNanos(System.nanoTime() - startNanos).toSeconds() < 9);
     }
 
     @Test
