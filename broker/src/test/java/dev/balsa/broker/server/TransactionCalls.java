@@ -93,16 +93,6 @@ record TransactionCalls(LocalBrokers brokers, int via) {
                         .addRecords(Record.newBuilder().setValue(ByteString.copyFromUtf8(value))));
     }
 
-    void commitOffset(TransactionalProducer transaction, String group, TopicPartition partition, long offset) {
-        retry(() -> offsets()
-                .commitOffsets(CommitOffsetsRequest.newBuilder()
-                        .setTransaction(transaction)
-                        .setGroup(group)
-                        .addOffsets(
-                                OffsetCommit.newBuilder().setTarget(partition).setOffset(offset))
-                        .build()));
-    }
-
     /** Waits until no offset is pending, and returns the committed one or -1. */
     long stableOffset(String group, TopicPartition partition) {
         return retry(() -> {
