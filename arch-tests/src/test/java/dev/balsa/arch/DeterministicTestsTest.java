@@ -41,8 +41,9 @@ class DeterministicTestsTest {
 
     @Test
     void untaggedTestsStartNoRealCluster() {
-        List<Source> others =
-                JAVA.stream().filter(source -> !source.path().equals(SMOKE_TEST)).toList();
+        List<Source> others = JAVA.stream()
+                .filter(source -> !source.path().equals(SMOKE_TEST))
+                .toList();
         assertEquals(List.of(), inUntagged(others, REAL_CLUSTER));
     }
 
@@ -75,7 +76,8 @@ class DeterministicTestsTest {
 
     @Test
     void rulesRejectAStaleTag() {
-        assertEquals(1, SourceTree.findAll(sample("@Tag(\"long\")", ""), OTHER_TAG).size());
+        assertEquals(
+                1, SourceTree.findAll(sample("@Tag(\"long\")", ""), OTHER_TAG).size());
         for (String selection : List.of("-Dgroups=long", "<excludedGroups>system,long</excludedGroups>")) {
             assertTrue(OTHER_SELECTION.matcher(selection).find(), selection);
         }

@@ -93,8 +93,7 @@ class HttpListenerTest implements NodeAccess {
         assertEquals(16, blocked.get());
 
         release.countDown();
-        Awaitility.await()
-                .until(() -> responses.stream().allMatch(CompletableFuture::isDone));
+        Awaitility.await().until(() -> responses.stream().allMatch(CompletableFuture::isDone));
         assertTrue(get("/nothing").startsWith("404 "));
     }
 

@@ -1,7 +1,6 @@
 package dev.balsa.broker.server;
 
 import static dev.balsa.broker.server.AuthorizedCluster.request;
-import static dev.balsa.broker.server.BrokerCalls.target;
 import static dev.balsa.broker.server.TransactionCalls.eventually;
 import static dev.balsa.broker.server.TransactionCalls.retry;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -53,10 +52,7 @@ class RestoreTest {
     void backUp(@TempDir Path directory) throws Exception {
         original = start(directory.resolve("original"));
         single = start(directory.resolve("single"));
-        retry(() -> call(
-                original,
-                TopicServiceGrpc.getCreateTopicMethod(),
-                "name: 'orders' partitions: 2"));
+        retry(() -> call(original, TopicServiceGrpc.getCreateTopicMethod(), "name: 'orders' partitions: 2"));
         try (var admin = new BalsaAdmin(Map.of("bootstrap.servers", "127.0.0.1:" + original.clientPort(1)))) {
             admin.security().setUser(AuthorizedCluster.ADMIN, "a forgotten password");
             admin.security().setUser("reader", AuthorizedCluster.password("reader"));

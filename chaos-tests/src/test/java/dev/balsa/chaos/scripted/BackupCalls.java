@@ -17,7 +17,8 @@ import java.util.function.Predicate;
 /** An operator's backups and restores. Calls go to a running broker, and retry during an election. */
 record BackupCalls(ScriptedCluster cluster) {
     BackupJob create(String fields) {
-        return call(BackupServiceGrpc.getCreateBackupMethod(), newRequestId() + fields).getJob();
+        return call(BackupServiceGrpc.getCreateBackupMethod(), newRequestId() + fields)
+                .getJob();
     }
 
     /** Takes a backup, and waits until it is complete. */
@@ -33,7 +34,8 @@ record BackupCalls(ScriptedCluster cluster) {
     }
 
     BackupJob restore(Backup backup, String fields) {
-        return call(BackupServiceGrpc.getRestoreBackupMethod(), newRequestId() + id(backup.getBackupId()) + fields).getJob();
+        return call(BackupServiceGrpc.getRestoreBackupMethod(), newRequestId() + id(backup.getBackupId()) + fields)
+                .getJob();
     }
 
     BackupJob cancelRestore() {
@@ -83,9 +85,10 @@ record BackupCalls(ScriptedCluster cluster) {
         VerifyBackupResponse page = VerifyBackupResponse.getDefaultInstance();
         do {
             String request = id(backup.getBackupId()) + "page_token: '" + page.getNextPageToken() + "'";
-            page = new TextCalls(cluster, via).call(BackupServiceGrpc.getVerifyBackupMethod(), request).toBuilder()
-                    .addAllProblems(page.getProblemsList())
-                    .build();
+            page = new TextCalls(cluster, via)
+                    .call(BackupServiceGrpc.getVerifyBackupMethod(), request).toBuilder()
+                            .addAllProblems(page.getProblemsList())
+                            .build();
         } while (!page.getNextPageToken().isEmpty());
         return page;
     }

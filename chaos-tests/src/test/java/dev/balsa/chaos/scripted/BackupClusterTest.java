@@ -20,7 +20,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Taking, verifying and deleting backups while controllers and the object store fail. */
-class BackupClusterTest  {
+class BackupClusterTest {
     private static final int PARTITIONS = 3;
 
     private ScriptedCluster cluster;
@@ -31,7 +31,8 @@ class BackupClusterTest  {
     void continuesAfterTheControllerIsKilled() {
         startCluster(3);
         cluster.via(1).commit("readers", "orders", 0, 1);
-        TextCalls.of(cluster).call(TransactionServiceGrpc.getFindTransactionCoordinatorMethod(), "transactional_id: 'writer'");
+        TextCalls.of(cluster)
+                .call(TransactionServiceGrpc.getFindTransactionCoordinatorMethod(), "transactional_id: 'writer'");
         BackupJob job = startStuckBackup();
 
         cluster.kill(controller());
@@ -53,7 +54,9 @@ class BackupClusterTest  {
         assertEquals(List.of(second, first), backups.list().getBackupsList());
 
         BackupJob stuck = startStuckBackup();
-        assertEquals(Set.of("BACKUP_IN_PROGRESS"), TextCalls.of(cluster).errors(BackupServiceGrpc.getCreateBackupMethod(), "request_id: 'other'"));
+        assertEquals(
+                Set.of("BACKUP_IN_PROGRESS"),
+                TextCalls.of(cluster).errors(BackupServiceGrpc.getCreateBackupMethod(), "request_id: 'other'"));
         assertEquals("BACKUP_IN_PROGRESS", failureOf(() -> backups.delete(second.getBackupId())));
         var repeated =
                 CreateBackupRequest.newBuilder().setRequestId(stuck.getJobId()).build();
@@ -65,7 +68,8 @@ class BackupClusterTest  {
                         .getBackupId());
         store.failAll();
         backups.delete(stuck.getBackupId());
-        assertEquals(BackupJobState.BACKUP_JOB_STATE_FAILED, backups.current(stuck).getState());
+        assertEquals(
+                BackupJobState.BACKUP_JOB_STATE_FAILED, backups.current(stuck).getState());
         store.heal();
 
         backups.delete(second.getBackupId());
@@ -80,7 +84,9 @@ class BackupClusterTest  {
         cluster.start(1);
         assertEquals(3, backups.status().getJobsList().size());
         TextCalls.of(cluster).setOption("BROKER", "", "backup.interval.ms", "3600000");
-        cluster.await("a scheduled backup is taken", () -> backups.list().getBackups(0).getScheduled());
+        cluster.await(
+                "a scheduled backup is taken",
+                () -> backups.list().getBackups(0).getScheduled());
     }
 
     @Test
@@ -131,7 +137,9 @@ class BackupClusterTest  {
 
         assertEquals(1, problems(newest));
         assertEquals(16 + PARTITIONS, problems(older));
-        cluster.await("only one backup is remembered as damaged", () -> cluster.broker(1).image().backups().damaged().size() <= 1);
+        cluster.await(
+                "only one backup is remembered as damaged",
+                () -> cluster.broker(1).image().backups().damaged().size() <= 1);
 
         assertTrue(warnsOfDamage());
     }

@@ -20,7 +20,10 @@ class BootstrapTest {
         ScriptedCluster cluster = new ScriptedCluster(3, 3);
         cluster.broker(2).launch();
 
-        new RecoverySteps(cluster).assertKeepsWaiting(cluster.broker(1), "controller 3 at " + cluster.broker(3).peerAddress());
+        new RecoverySteps(cluster)
+                .assertKeepsWaiting(
+                        cluster.broker(1),
+                        "controller 3 at " + cluster.broker(3).peerAddress());
     }
 
     @Test
@@ -60,7 +63,8 @@ class BootstrapTest {
         ScriptedBroker stranger = cluster.emptyTwin(1);
         stranger.option(VOTERS, voters(stranger));
         stranger.launch();
-        cluster.await("the other cluster is healthy", () -> stranger.client().health().getHealthy());
+        cluster.await(
+                "the other cluster is healthy", () -> stranger.client().health().getHealthy());
         cluster.broker(2).option(VOTERS, voters(stranger, cluster.broker(2), cluster.broker(3)));
 
         new RecoverySteps(cluster).assertKeepsWaiting(cluster.broker(2), "make them equal");
@@ -85,10 +89,14 @@ class BootstrapTest {
         moved.getLast().client().produce("t", 0, "after");
 
         assertEquals(List.of("before", "after"), moved.getLast().client().values("t", 0));
-        cluster.await("all are ready", () -> moved.stream().allMatch(broker -> broker.node().isReady()));
+        cluster.await(
+                "all are ready",
+                () -> moved.stream().allMatch(broker -> broker.node().isReady()));
     }
 
     private static String voters(ScriptedBroker... brokers) {
-        return Stream.of(brokers).map(broker -> broker.id() + "@" + broker.peerAddress()).collect(Collectors.joining(","));
+        return Stream.of(brokers)
+                .map(broker -> broker.id() + "@" + broker.peerAddress())
+                .collect(Collectors.joining(","));
     }
 }

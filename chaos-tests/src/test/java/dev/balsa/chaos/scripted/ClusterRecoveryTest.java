@@ -44,7 +44,9 @@ class ClusterRecoveryTest {
     void twoWipedDisksLoseOnlyThePartitionsWithoutASurvivor() {
         cluster.via(1).createTopic("single", 3, 1);
         cluster.via(1).createTopic("double", 3, 2);
-        List<TopicMetadata> topics = Stream.of("single", "double").map(name -> cluster.via(1).topic(name).getTopic()).toList();
+        List<TopicMetadata> topics = Stream.of("single", "double")
+                .map(name -> cluster.via(1).topic(name).getTopic())
+                .toList();
         for (TopicMetadata topic : topics) {
             IntStream.range(0, 3).forEach(number -> cluster.via(1).produce(topic.getName(), number, "old"));
         }
@@ -65,7 +67,9 @@ class ClusterRecoveryTest {
             for (int number = 0; number < 3; number++) {
                 cluster.via(1).produce(topic.getName(), number, "new");
                 assertEquals(
-                        topic.getPartitions(number).getReplicasList().contains(1) ? List.of("old", "new") : List.of("new"),
+                        topic.getPartitions(number).getReplicasList().contains(1)
+                                ? List.of("old", "new")
+                                : List.of("new"),
                         cluster.via(1).values(topic.getName(), number));
             }
         }
@@ -81,8 +85,10 @@ class ClusterRecoveryTest {
         cluster.via(2).recover(3);
 
         cluster.kill(2);
-        cluster.await("nothing blocks the recovery", () -> plan(1).getPartitionsList().stream()
-                .allMatch(partition -> partition.getBlockedBy().isEmpty()));
+        cluster.await(
+                "nothing blocks the recovery",
+                () -> plan(1).getPartitionsList().stream()
+                        .allMatch(partition -> partition.getBlockedBy().isEmpty()));
         assertEquals(List.of(2, 3), plan(1).getUnreachableBrokersList());
         assertRejected("[2] are unreachable", 3);
         assertRejected("[1] are running", 1, 2, 3);
@@ -108,7 +114,9 @@ class ClusterRecoveryTest {
         cluster.start(2, 3);
         cluster.via(2).produce("triple", 0, "abandoned too");
         cluster.start(1);
-        cluster.await("the old majority is quarantined", () -> Stream.of(2, 3).allMatch(id -> cluster.broker(id).hasFile("quarantine")));
+        cluster.await(
+                "the old majority is quarantined",
+                () -> Stream.of(2, 3).allMatch(id -> cluster.broker(id).hasFile("quarantine")));
         cluster.awaitHealthy();
 
         cluster.kill(1);
@@ -122,7 +130,10 @@ class ClusterRecoveryTest {
 
         // Without broker 1, only the address tells the copy from a recovered original.
         cluster.start(2, 3);
-        cluster.await("the copy is reported", () -> Stream.of(2, 3).noneMatch(id -> cluster.broker(id).node().divergences().isEmpty()));
+        cluster.await(
+                "the copy is reported",
+                () -> Stream.of(2, 3)
+                        .noneMatch(id -> cluster.broker(id).node().divergences().isEmpty()));
         cluster.via(2).produce("triple", 0, "later");
         cluster.start(1);
         cluster.awaitHealthy();
@@ -147,7 +158,9 @@ class ClusterRecoveryTest {
             assertTrue(error.contains("has not been verified"), error);
         });
 
-        assertEquals("machine-1:9092", Objects.requireNonNull(cluster.broker(2).image().broker(1)).endpoint());
+        assertEquals(
+                "machine-1:9092",
+                Objects.requireNonNull(cluster.broker(2).image().broker(1)).endpoint());
     }
 
     @Test
@@ -178,7 +191,8 @@ class ClusterRecoveryTest {
         steps.replace(2, 3);
         cluster.awaitHealthy();
 
-        assertEquals(Map.of("retention.ms", "-1"), cluster.via(1).topic("triple").getConfigsMap());
+        assertEquals(
+                Map.of("retention.ms", "-1"), cluster.via(1).topic("triple").getConfigsMap());
         assertRecords(1, "kept");
     }
 
@@ -225,7 +239,8 @@ class ClusterRecoveryTest {
     /** A success throws an exception that no enclosing wait retries. */
     private static String initProducerError(ScriptedBroker broker) {
         try {
-            InitProducerResponse response = ProduceServiceGrpc.newBlockingStub(broker.client().channel())
+            InitProducerResponse response = ProduceServiceGrpc.newBlockingStub(
+                            broker.client().channel())
                     .initProducer(InitProducerRequest.getDefaultInstance());
             throw new IllegalStateException("The broker obtained a producer id: " + response);
         } catch (StatusRuntimeException expected) {
@@ -235,13 +250,17 @@ class ClusterRecoveryTest {
 
     /** Retries, because a broker that has just started rejects the request until it has looked for its peers. */
     private RecoverClusterResponse plan(int via) {
-        return cluster.retry(() -> MaintenanceServiceGrpc.newBlockingStub(cluster.via(via).channel())
-                .recoverCluster(RecoverClusterRequest.getDefaultInstance()));
+        return cluster.retry(
+                () -> MaintenanceServiceGrpc.newBlockingStub(cluster.via(via).channel())
+                        .recoverCluster(RecoverClusterRequest.getDefaultInstance()));
     }
 
     private RecoverClusterResponse advanceRecovery(Integer... lost) {
         return MaintenanceServiceGrpc.newBlockingStub(cluster.via(1).channel())
-                .recoverCluster(RecoverClusterRequest.newBuilder().setExecute(true).addAllLostBrokers(List.of(lost)).build());
+                .recoverCluster(RecoverClusterRequest.newBuilder()
+                        .setExecute(true)
+                        .addAllLostBrokers(List.of(lost))
+                        .build());
     }
 
     private static PartitionRecovery planned(RecoverClusterResponse plan, String topic) {
@@ -252,7 +271,9 @@ class ClusterRecoveryTest {
     }
 
     private List<String> incarnations() {
-        return cluster.via(1).health().getBrokersList().stream().map(ClusterBroker::getIncarnation).toList();
+        return cluster.via(1).health().getBrokersList().stream()
+                .map(ClusterBroker::getIncarnation)
+                .toList();
     }
 
     private void assertRecords(int via, String... expected) {
@@ -260,7 +281,8 @@ class ClusterRecoveryTest {
     }
 
     private void assertRejected(String cause, Integer... lost) {
-        String message = assertThrows(StatusRuntimeException.class, () -> advanceRecovery(lost)).toString();
+        String message = assertThrows(StatusRuntimeException.class, () -> advanceRecovery(lost))
+                .toString();
         assertTrue(message.contains(cause), message);
     }
 }

@@ -73,7 +73,8 @@ class ControllerReplacementTest {
     }
 
     private void idOfTheInitialControllerIsReused() {
-        String voters = "2@" + cluster.broker(2).peerAddress() + ",3@" + cluster.broker(3).peerAddress();
+        String voters = "2@" + cluster.broker(2).peerAddress() + ",3@"
+                + cluster.broker(3).peerAddress();
         cluster.broker(1).option("controller.quorum.voters", voters);
         steps.replace(1);
         awaitMembers(3, List.of(1, 2, 3), List.of(2, 3));
@@ -88,10 +89,15 @@ class ControllerReplacementTest {
         cluster.eventually(() -> {
             GetClusterResponse health = cluster.via(via).health();
             assertEquals(List.of(), health.getProblemsList());
-            assertEquals(brokers, health.getBrokersList().stream().map(ClusterBroker::getId).toList());
+            assertEquals(
+                    brokers,
+                    health.getBrokersList().stream().map(ClusterBroker::getId).toList());
             assertEquals(
                     controllers,
-                    health.getBrokersList().stream().filter(ClusterBroker::getControllerVoter).map(ClusterBroker::getId).toList());
+                    health.getBrokersList().stream()
+                            .filter(ClusterBroker::getControllerVoter)
+                            .map(ClusterBroker::getId)
+                            .toList());
         });
     }
 
@@ -105,15 +111,20 @@ class ControllerReplacementTest {
     }
 
     private void addController(int id) {
-        cluster.eventually(() -> membership().addController(AddControllerRequest.newBuilder().setBrokerId(id).build()));
+        cluster.eventually(() -> membership()
+                .addController(AddControllerRequest.newBuilder().setBrokerId(id).build()));
     }
 
     private void removeController(int id) {
-        cluster.eventually(() -> membership().removeController(RemoveControllerRequest.newBuilder().setBrokerId(id).build()));
+        cluster.eventually(() -> membership()
+                .removeController(
+                        RemoveControllerRequest.newBuilder().setBrokerId(id).build()));
     }
 
     private void decommission(int id) {
-        cluster.eventually(() -> membership().decommissionBroker(DecommissionBrokerRequest.newBuilder().setBrokerId(id).build()));
+        cluster.eventually(() -> membership()
+                .decommissionBroker(
+                        DecommissionBrokerRequest.newBuilder().setBrokerId(id).build()));
     }
 
     private MembershipServiceGrpc.MembershipServiceBlockingStub membership() {

@@ -59,7 +59,9 @@ class CoordinatorRelocationTest {
         deleteFirstSegments();
         INTERNAL.forEach(topic -> move(topic, 2));
         assertEquals(2, client.describe("decided").getCoordinatorId());
-        assertEquals(TransactionState.TRANSACTION_STATE_PREPARE_COMMIT, client.describe("decided").getState());
+        assertEquals(
+                TransactionState.TRANSACTION_STATE_PREPARE_COMMIT,
+                client.describe("decided").getState());
         cluster.start(3);
 
         assertEquals(next, client.end(decided, true));
@@ -83,8 +85,12 @@ class CoordinatorRelocationTest {
     private void move(String topic, int to) {
         String directory = "topics/" + topic + "-0";
         assertTrue(cluster.broker(1).hasFile(directory));
-        var request = ReassignPartitionRequest.newBuilder().setTarget(partition(topic, 0)).addReplicas(to).build();
-        client.retry(() -> PartitionServiceGrpc.newBlockingStub(cluster.via(1).channel()).reassignPartition(request));
+        var request = ReassignPartitionRequest.newBuilder()
+                .setTarget(partition(topic, 0))
+                .addReplicas(to)
+                .build();
+        client.retry(() ->
+                PartitionServiceGrpc.newBlockingStub(cluster.via(1).channel()).reassignPartition(request));
         cluster.await("the old replica is deleted", () -> !cluster.broker(1).hasFile(directory));
     }
 }

@@ -63,14 +63,19 @@ class FullFollowerTest {
 
     private void awaitInSync(Integer... expected) {
         for (int id : cluster.running()) {
-            MetadataApi metadata = Objects.requireNonNull(cluster.broker(id).node().broker()).api().metadata();
+            MetadataApi metadata = Objects.requireNonNull(
+                            cluster.broker(id).node().broker())
+                    .api()
+                    .metadata();
             cluster.eventually(() -> assertEquals(
-                    Set.of(expected), Set.copyOf(metadata.inSync(metadata.topic("t").partitions().getFirst()))));
+                    Set.of(expected),
+                    Set.copyOf(metadata.inSync(metadata.topic("t").partitions().getFirst()))));
         }
     }
 
     private boolean reports(String pattern) {
-        return cluster.via(3).health().getProblemsList().stream().anyMatch(problem -> problem.getMessage().matches(pattern));
+        return cluster.via(3).health().getProblemsList().stream()
+                .anyMatch(problem -> problem.getMessage().matches(pattern));
     }
 
     private int segments() {

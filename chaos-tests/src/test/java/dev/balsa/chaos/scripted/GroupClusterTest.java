@@ -60,7 +60,8 @@ class GroupClusterTest {
         assertEquals(List.of(0, 1, 2, 3), partitions(alone));
 
         // A long-poll heartbeat, which completes when the second member joins.
-        Future<GroupHeartbeatResponse> longPoll = GroupServiceGrpc.newFutureStub(cluster.via(2).channel())
+        Future<GroupHeartbeatResponse> longPoll = GroupServiceGrpc.newFutureStub(
+                        cluster.via(2).channel())
                 .groupHeartbeat(heartbeatRequest("one", alone.getMemberEpoch())
                         .setMaxWaitMs(30_000)
                         .build());
@@ -74,7 +75,8 @@ class GroupClusterTest {
 
         commit("one", reduced.getMemberEpoch(), 2, 7);
         heartbeat(owning("one", reduced).build());
-        GroupHeartbeatResponse assigned = heartbeat(heartbeatRequest("two", second.getMemberEpoch()).build());
+        GroupHeartbeatResponse assigned =
+                heartbeat(heartbeatRequest("two", second.getMemberEpoch()).build());
         assertEquals(List.of(2, 3), partitions(assigned));
         assertEquals(
                 "PARTITION_NOT_OWNED",
@@ -88,14 +90,14 @@ class GroupClusterTest {
         int coordinator = coordinator();
         cluster.await(
                 "the metadata log and the coordinators are quiescent",
-                () -> cluster.running().stream().allMatch(id -> cluster.broker(id).awakeReplicas() == 0));
+                () -> cluster.running().stream()
+                        .allMatch(id -> cluster.broker(id).awakeReplicas() == 0));
         cluster.kill(coordinator);
         cluster.await("another broker is the coordinator", () -> coordinator() != coordinator);
         assertEquals(
                 reduced.getMemberEpoch(),
                 heartbeat(owning("one", reduced).build()).getMemberEpoch());
-        GroupHeartbeatResponse after =
-                heartbeat(owning("two", assigned).build());
+        GroupHeartbeatResponse after = heartbeat(owning("two", assigned).build());
         assertEquals(assigned.getMemberEpoch(), after.getMemberEpoch(), "coordinator failover causes no rebalance");
         assertEquals(List.of(2, 3), partitions(after));
         assertEquals(11, offset(2));
@@ -107,7 +109,8 @@ class GroupClusterTest {
         leave("one");
         assertEquals(
                 List.of(0, 1, 2, 3),
-                partitions(heartbeat(heartbeatRequest("two", assigned.getMemberEpoch()).build())));
+                partitions(heartbeat(
+                        heartbeatRequest("two", assigned.getMemberEpoch()).build())));
         assertHistory(describe());
     }
 
@@ -122,7 +125,9 @@ class GroupClusterTest {
         assertEquals(3, lag.getLagRecords());
         assertEquals(5, lag.getPartitions(0).getHighWatermark());
         assertEquals(0, lag.getUncountedPartitions());
-        assertTrue(lag.getLagMs() >= 2_000 && lag.getLagMs() <= cluster.elapsed().toMillis(), () -> "age " + lag.getLagMs());
+        assertTrue(
+                lag.getLagMs() >= 2_000 && lag.getLagMs() <= cluster.elapsed().toMillis(),
+                () -> "age " + lag.getLagMs());
 
         assertEquals(0, reset(true).getOffsets(0).getNewOffset());
         assertEquals(2, offset(0), "a dry run changes nothing");
@@ -136,7 +141,8 @@ class GroupClusterTest {
         assertEquals("GROUP_NOT_EMPTY", failureOf(() -> delete()));
         assertEquals(
                 "FENCED_MEMBER_EPOCH",
-                failureOf(() -> heartbeat(heartbeatRequest("one", member.getMemberEpoch() + 1).build())));
+                failureOf(() -> heartbeat(
+                        heartbeatRequest("one", member.getMemberEpoch() + 1).build())));
         leave("one");
         assertEquals(
                 "UNKNOWN_MEMBER",
@@ -175,13 +181,12 @@ class GroupClusterTest {
         GroupHeartbeatRequest request = heartbeatRequest(member, 0)
                 .setSubscription(GroupSubscription.newBuilder().addTopics(TOPIC))
                 .build();
-        return retried(() -> GroupServiceGrpc.newBlockingStub(cluster.via(via).channel())
-                .groupHeartbeat(request));
+        return retried(() ->
+                GroupServiceGrpc.newBlockingStub(cluster.via(via).channel()).groupHeartbeat(request));
     }
 
     private GroupHeartbeatResponse heartbeat(GroupHeartbeatRequest request) {
-        return retried(() -> GroupServiceGrpc.newBlockingStub(any())
-                .groupHeartbeat(request));
+        return retried(() -> GroupServiceGrpc.newBlockingStub(any()).groupHeartbeat(request));
     }
 
     private Channel any() {
@@ -202,13 +207,10 @@ class GroupClusterTest {
     }
 
     private static OffsetCommit.Builder committed(int partition, long offset) {
-        return OffsetCommit.newBuilder()
-                .setTarget(partition(TOPIC, partition))
-                .setOffset(offset);
+        return OffsetCommit.newBuilder().setTarget(partition(TOPIC, partition)).setOffset(offset);
     }
 
-    private CommitOffsetsResponse commit(
-            String member, long epoch, int partition, long offset) {
+    private CommitOffsetsResponse commit(String member, long epoch, int partition, long offset) {
         return retried(() -> OffsetServiceGrpc.newBlockingStub(any())
                 .commitOffsets(CommitOffsetsRequest.newBuilder()
                         .setGroup(GROUP)

@@ -85,7 +85,8 @@ class InvalidRequestTest {
                 .build();
         StatusRuntimeException error = assertThrows(
                 StatusRuntimeException.class,
-                () -> ClientCalls.blockingUnaryCall(cluster.via(1).channel(), raw, CallOptions.DEFAULT, request.toByteArray()));
+                () -> ClientCalls.blockingUnaryCall(
+                        cluster.via(1).channel(), raw, CallOptions.DEFAULT, request.toByteArray()));
         assertEquals(Status.Code.INVALID_ARGUMENT, error.getStatus().getCode(), error.getMessage());
         assertTrue(error.getMessage().contains(cause), error.getMessage());
     }
@@ -233,8 +234,7 @@ class InvalidRequestTest {
             ProduceRequest.Builder request = ProduceRequest.newBuilder();
             request.addWritesBuilder()
                     .setTarget(ORDERS)
-                    .setEncodedBatch(
-                            ByteString.copyFrom(batch.build(new ProducerStamp(id, (short) 0, 0, false))));
+                    .setEncodedBatch(ByteString.copyFrom(batch.build(new ProducerStamp(id, (short) 0, 0, false))));
             assertEquals(
                     id == issued ? "" : "INVALID_RECORD",
                     produce(request).getError().getReason());
@@ -253,8 +253,9 @@ class InvalidRequestTest {
             list.addPartitionsBuilder().setTarget(partition("wide", partition)).setLatest(true);
         }
         var stub = FetchServiceGrpc.newBlockingStub(cluster.via(1).channel());
-        cluster.await("all partitions have a leader", () ->
-                        stub.listOffsets(list.build()).getOffsetsList().stream().allMatch(ListedOffset::hasOffset));
+        cluster.await(
+                "all partitions have a leader",
+                () -> stub.listOffsets(list.build()).getOffsetsList().stream().allMatch(ListedOffset::hasOffset));
         stub.fetch(fetch.build()).getPartitionsList().forEach(each -> assertFalse(each.hasError(), each::toString));
     }
 }

@@ -33,10 +33,15 @@ class KeyedWritesTest {
     void produceCreatesTheTopicAndReportsEveryOffset() {
         PartitionWriteResult result = produce(1, keyed("topic: 'plain'", KEYS));
         assertFalse(result.getTarget().hasPartition());
-        assertEquals(INDEXES, result.getPartsList().stream().map(WritePart::getRecordIndexesList).toList());
+        assertEquals(
+                INDEXES,
+                result.getPartsList().stream()
+                        .map(WritePart::getRecordIndexesList)
+                        .toList());
         for (WritePart part : result.getPartsList()) {
             assertEquals(0, part.getAppended().getBaseOffset());
-            assertEquals(keys(part.getRecordIndexesList()), via(2).readCommitted(partition("plain", part.getPartition())));
+            assertEquals(
+                    keys(part.getRecordIndexesList()), via(2).readCommitted(partition("plain", part.getPartition())));
         }
     }
 
@@ -53,7 +58,9 @@ class KeyedWritesTest {
     void transactionRetryReturnsTheOriginalPartitionsAfterTheTopicHasGrown() {
         String request = "transactional_id: 'keys' sequence: 1 " + keyed("topic: 'atomic'", KEYS);
         List<CommittedWrite> writes = via(1).write(request).getWritesList();
-        assertEquals(INDEXES, writes.stream().map(CommittedWrite::getRecordIndexesList).toList());
+        assertEquals(
+                INDEXES,
+                writes.stream().map(CommittedWrite::getRecordIndexesList).toList());
 
         TextCalls.of(cluster).send(TopicServiceGrpc.getAddPartitionsMethod(), "name: 'atomic' partitions: 5");
 
@@ -71,8 +78,8 @@ class KeyedWritesTest {
     void committedTransactionIsReportedEvenIfItsWritesNowShareAPartition() {
         // The key moves from partition 2 of 3 to partition 0 of 4.
         String moving = keyed("topic: 'shared'", KEYS[2]);
-        String request = "transactional_id: 'shared' sequence: 1 " + moving
-                + "writes {" + TextTransactions.record(partition("shared", 0), "explicit") + "}";
+        String request = "transactional_id: 'shared' sequence: 1 " + moving + "writes {"
+                + TextTransactions.record(partition("shared", 0), "explicit") + "}";
         List<CommittedWrite> writes = via(1).write(request).getWritesList();
         TextCalls.of(cluster).send(TopicServiceGrpc.getAddPartitionsMethod(), "name: 'shared' partitions: 4");
         for (int via = 1; via <= 3; via++) {
@@ -96,7 +103,9 @@ class KeyedWritesTest {
     }
 
     private PartitionWriteResult produce(int via, String write) {
-        return new TextCalls(cluster, via).untilAccepted(ProduceServiceGrpc.getProduceMethod(), write).getResults(0);
+        return new TextCalls(cluster, via)
+                .untilAccepted(ProduceServiceGrpc.getProduceMethod(), write)
+                .getResults(0);
     }
 
     private static List<String> keys(List<Integer> indexes) {

@@ -51,6 +51,9 @@ class MetadataRetentionTest {
     }
 
     private ReplicaStatus metadataLog(int broker) {
-        return cluster.via(broker).replicas("").stream().filter(replica -> replica.getGroupId() == 0).findFirst().orElseThrow();
+        return cluster.via(broker).replicas("").stream()
+                .filter(replica -> replica.getGroupId() == 0)
+                .findFirst()
+                .orElseThrow();
     }
 }

@@ -51,15 +51,25 @@ class OrphanedTransactionsTest {
     private int groupCoordinator(String group) {
         var request = FindCoordinatorRequest.newBuilder().setGroup(group).build();
         var groups = GroupServiceGrpc.newBlockingStub(cluster.via(1).channel());
-        return client.retry(() -> groups.findCoordinator(request)).getCoordinator().getLeaderId();
+        return client.retry(() -> groups.findCoordinator(request))
+                .getCoordinator()
+                .getLeaderId();
     }
 
     private int transactionCoordinator(String id) {
-        var request = FindTransactionCoordinatorRequest.newBuilder().setTransactionalId(id).build();
-        return client.retry(() -> client.service().findTransactionCoordinator(request)).getCoordinator().getLeaderId();
+        var request = FindTransactionCoordinatorRequest.newBuilder()
+                .setTransactionalId(id)
+                .build();
+        return client.retry(() -> client.service().findTransactionCoordinator(request))
+                .getCoordinator()
+                .getLeaderId();
     }
 
     private static String firstName(Predicate<String> condition) {
-        return IntStream.range(0, 100).mapToObj(i -> "name-" + i).filter(condition).findFirst().orElseThrow();
+        return IntStream.range(0, 100)
+                .mapToObj(i -> "name-" + i)
+                .filter(condition)
+                .findFirst()
+                .orElseThrow();
     }
 }

@@ -29,8 +29,9 @@ import org.junit.jupiter.api.Test;
 
 /** Broker 1 is the only controller, and each broker has the only replica of one partition of each topic. */
 class QueueAdminTest {
-    private final ScriptedCluster cluster =
-            new ScriptedCluster(2, 1).option("group.share.record.lock.duration.ms", "77000").startAll();
+    private final ScriptedCluster cluster = new ScriptedCluster(2, 1)
+            .option("group.share.record.lock.duration.ms", "77000")
+            .startAll();
     private final TextCalls admin = new TextCalls(cluster, 2);
 
     @Test
@@ -114,7 +115,8 @@ class QueueAdminTest {
         assertTrue(refusal.toString().contains("1 unwritten dead letters"), refusal::toString);
         admin.send(
                 ConfigServiceGrpc.getAlterConfigsMethod(),
-                "type: CONFIG_RESOURCE_TYPE_GROUP name: 'stall' changes {name: '" + option + "' operation: OPERATION_DELETE}");
+                "type: CONFIG_RESOURCE_TYPE_GROUP name: 'stall' changes {name: '" + option
+                        + "' operation: OPERATION_DELETE}");
         cluster.eventually(() -> assertEquals(1, describe("stall").getCounts().getDropped()));
         assertFalse(isStalled(1));
         via(1).deleteQueue(deletion);
@@ -131,7 +133,9 @@ class QueueAdminTest {
         assertEquals(1, queue.getCounts().getBacklog());
         assertEquals(
                 Status.Code.UNAVAILABLE,
-                assertThrows(StatusRuntimeException.class, () -> describe("unknown")).getStatus().getCode());
+                assertThrows(StatusRuntimeException.class, () -> describe("unknown"))
+                        .getStatus()
+                        .getCode());
 
         cluster.start(1);
         cluster.awaitHealthy();

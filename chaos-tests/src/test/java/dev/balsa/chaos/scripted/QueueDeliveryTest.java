@@ -56,8 +56,11 @@ class QueueDeliveryTest {
     @Test
     void waitingCallsAtAllBrokersShareNewRecords() {
         createQueue("waits", 3, Map.of());
-        var waiting = IntStream.range(0, 9).mapToObj(i -> receive(1 + i % 3, "waits", WAIT)).toList();
-        BROKERS.forEach(broker -> assertEquals(0, response(receive(broker, "waits", "wait_ms: 20")).getDeliveriesCount()));
+        var waiting = IntStream.range(0, 9)
+                .mapToObj(i -> receive(1 + i % 3, "waits", WAIT))
+                .toList();
+        BROKERS.forEach(broker -> assertEquals(
+                0, response(receive(broker, "waits", "wait_ms: 20")).getDeliveriesCount()));
         assertTrue(waiting.stream().noneMatch(Future::isDone));
 
         produce("waits", 1, RECORD.repeat(9));
@@ -65,7 +68,12 @@ class QueueDeliveryTest {
         // The calls are woken up, and do not just find the records at the end of their wait.
         cluster.advance(Duration.ofSeconds(1));
         assertTrue(waiting.stream().allMatch(Future::isDone));
-        assertEquals(9, waiting.stream().map(call -> response(call).getDeliveries(0).getRecord().getOffset()).distinct().count());
+        assertEquals(
+                9,
+                waiting.stream()
+                        .map(call -> response(call).getDeliveries(0).getRecord().getOffset())
+                        .distinct()
+                        .count());
     }
 
     @Test
@@ -78,16 +86,14 @@ class QueueDeliveryTest {
         assertEquals(
                 Set.of("INVALID_RECEIPT"),
                 acknowledge(
-                        3,
-                        "receipts",
-                        "RELEASE delay_ms: 0",
-                        List.of(Delivery.getDefaultInstance(), held.getFirst())));
+                        3, "receipts", "RELEASE delay_ms: 0", List.of(Delivery.getDefaultInstance(), held.getFirst())));
         assertEquals(2, take(2, "receipts", 1).getFirst().getDeliveryCount());
         assertEquals(Set.of("STALE_RECEIPT"), acknowledge(1, "receipts", "ACCEPT", held));
         assertEquals(1, describe("receipts").getCounts().getAccepted());
         assertEquals(
                 Set.of("NOT_LEADER"),
-                calls.errors(receive(cluster.via(1).leader("receipts", 0) % 3 + 1, "receipts", WAIT + "no_forward: true")));
+                calls.errors(
+                        receive(cluster.via(1).leader("receipts", 0) % 3 + 1, "receipts", WAIT + "no_forward: true")));
 
         var waiting = receive(1, "receipts", WAIT);
         cluster.advance(Duration.ofMillis(100));
@@ -101,7 +107,9 @@ class QueueDeliveryTest {
     @Test
     void callerOverItsQuotaLocksNothing() {
         createQueue("metered", 1, Map.of());
-        call(SecurityServiceGrpc.getSetQuotaMethod(), "quota {principal: 'User:ANONYMOUS' fetch_bytes_per_second: 1024}");
+        call(
+                SecurityServiceGrpc.getSetQuotaMethod(),
+                "quota {principal: 'User:ANONYMOUS' fetch_bytes_per_second: 1024}");
         produce("metered", 0, record("x".repeat(100_000)).repeat(2));
         assertEquals(1, response(receive(1, "metered", WAIT + "max_records: 2")).getDeliveriesCount());
         assertEquals(Set.of("THROTTLED"), calls.errors(receive(1, "metered", "wait_ms: 10")));
@@ -121,8 +129,7 @@ class QueueDeliveryTest {
         for (int i = 0; i < 3; i++) {
             produce("packed", 0, "records {" + "headers {} ".repeat(50_000) + "}");
         }
-        int count =
-                response(receive(1, "packed", WAIT + "max_records: 9")).getDeliveriesCount();
+        int count = response(receive(1, "packed", WAIT + "max_records: 9")).getDeliveriesCount();
         assertTrue(count < 3);
         assertEquals(1, take(1, "packed", 3 - count).getLast().getDeliveryCount());
     }
@@ -156,9 +163,7 @@ class QueueDeliveryTest {
         assertEquals(2, redriveAll(2, "jobs", first.getNextPageToken()).getRedriven());
         assertEquals(1, redriveAll(3, "jobs", "").getRedriven());
         assertEquals(0, redriveAll(1, "jobs", "").getRedriven());
-        assertEquals(
-                Set.of("INVALID_REQUEST"),
-                calls.errors(redrive(1, "jobs", "page_token: 'x'")));
+        assertEquals(Set.of("INVALID_REQUEST"), calls.errors(redrive(1, "jobs", "page_token: 'x'")));
 
         List<Delivery> again = take(2, "jobs", 3);
         assertEquals(3, again.stream().map(Delivery::getPartition).distinct().count());
@@ -269,8 +274,9 @@ class QueueDeliveryTest {
     private List<Delivery> take(int broker, String name, int count) {
         List<Delivery> received = new ArrayList<>();
         while (received.size() < count) {
-            assertTrue(received.addAll(response(receive(broker, name, WAIT + "max_records: " + (count - received.size())))
-                    .getDeliveriesList()));
+            assertTrue(received.addAll(
+                    response(receive(broker, name, WAIT + "max_records: " + (count - received.size())))
+                            .getDeliveriesList()));
         }
         return received;
     }
@@ -298,12 +304,12 @@ class QueueDeliveryTest {
     }
 
     private Future<RedriveQueueResponse> redrive(int broker, String group, String fields) {
-        return new TextCalls(cluster, broker).start(QueueServiceGrpc.getRedriveQueueMethod(), "group: '" + group + "' " + fields);
+        return new TextCalls(cluster, broker)
+                .start(QueueServiceGrpc.getRedriveQueueMethod(), "group: '" + group + "' " + fields);
     }
 
     private RedriveQueueResponse redriveAll(int broker, String group, String token) {
-        RedriveQueueResponse page =
-                response(redrive(broker, group, "page_token: '" + token + "'"));
+        RedriveQueueResponse page = response(redrive(broker, group, "page_token: '" + token + "'"));
         if (page.getNextPageToken().isEmpty()) {
             return page;
         }

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Follows a partly consumed queue through everything that moves, rebuilds or restores a partition's state. */
-class QueueDurabilityTest  {
+class QueueDurabilityTest {
     private static final String QUEUE = "group: 'workers' topic: 'jobs' ";
     private static final String LOSS = "has lost the state of its queues";
     private static final Duration STATE_FLUSH_INTERVAL = Duration.ofSeconds(61);
@@ -86,9 +86,14 @@ class QueueDurabilityTest  {
         cluster.start(1);
         cluster.await("the loss is reported again", this::reportsLoss);
 
-        assertEquals(1, call(QueueServiceGrpc.getDescribeQueueMethod(), QUEUE).getQueues(0).getUnavailablePartitions());
+        assertEquals(
+                1,
+                call(QueueServiceGrpc.getDescribeQueueMethod(), QUEUE)
+                        .getQueues(0)
+                        .getUnavailablePartitions());
         BackupCalls backups = new BackupCalls(cluster);
-        BackupJob job = backups.await(backups.create(""), stuck -> stuck.getError().contains(LOSS));
+        BackupJob job =
+                backups.await(backups.create(""), stuck -> stuck.getError().contains(LOSS));
         call(QueueServiceGrpc.getDeleteQueueMethod(), QUEUE);
         cluster.await("the queue's state is deleted", () -> !hasQueueState(topic));
         assertEquals(List.of("0#1"), names(receive(1)));
@@ -133,14 +138,17 @@ class QueueDurabilityTest  {
 
         broker.disk().leaveFree(reserveBytes * 7 / 8);
         cluster.advance(DISK_CHECKS);
-        assertEquals("DISK_FULL", cluster.via(1).tryProduce("jobs", 0, "x").getError().getReason());
+        assertEquals(
+                "DISK_FULL",
+                cluster.via(1).tryProduce("jobs", 0, "x").getError().getReason());
         assertEquals(List.of("3#2", "4#1"), names(receive(2)));
 
         broker.disk().leaveFree(reserveBytes * 5 / 8);
         cluster.advance(DISK_CHECKS);
         assertEquals(
                 Set.of("DISK_FULL"),
-                TextCalls.of(cluster).errors(QueueServiceGrpc.getResetQueueMethod(), "group: 'probe' topic: 'jobs' earliest: true"));
+                TextCalls.of(cluster)
+                        .errors(QueueServiceGrpc.getResetQueueMethod(), "group: 'probe' topic: 'jobs' earliest: true"));
         assertEquals("DISK_FULL", acknowledge(delivered.get(1), "ACCEPT"));
         topic.deleteBefore(1);
         broker.freeDisk();
@@ -294,7 +302,8 @@ class QueueDurabilityTest  {
     }
 
     private boolean hasQueueState(TieredTopic of) {
-        Future<Boolean> answer = of.replica(1).hasQueueState(cluster.elapsed().plusSeconds(5).toNanos());
+        Future<Boolean> answer =
+                of.replica(1).hasQueueState(cluster.elapsed().plusSeconds(5).toNanos());
         cluster.await("the replica answers", answer::isDone);
         return answer.resultNow();
     }

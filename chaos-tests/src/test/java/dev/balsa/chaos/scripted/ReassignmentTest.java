@@ -37,14 +37,21 @@ class ReassignmentTest {
         start(4, 3);
         int leader = cluster.via(1).leader("t", 0);
         List<Integer> before = cluster.via(1).metadata("t", 0).getReplicasList();
-        int newcomer = cluster.running().stream().filter(id -> !before.contains(id)).findFirst().orElseThrow();
+        int newcomer = cluster.running().stream()
+                .filter(id -> !before.contains(id))
+                .findFirst()
+                .orElseThrow();
         List<Integer> after = new ArrayList<>(before);
         after.remove((Integer) leader);
         after.add(newcomer);
-        cluster.await("the leader has written a segment", () -> cluster.broker(leader).hasFile(DIRECTORY));
+        cluster.await(
+                "the leader has written a segment", () -> cluster.broker(leader).hasFile(DIRECTORY));
 
-        var _ = partitions(newcomer).reassignPartition(
-                ReassignPartitionRequest.newBuilder().setTarget(partition("t", 0)).addAllReplicas(after).build());
+        var _ = partitions(newcomer)
+                .reassignPartition(ReassignPartitionRequest.newBuilder()
+                        .setTarget(partition("t", 0))
+                        .addAllReplicas(after)
+                        .build());
         List<String> written = new ArrayList<>(List.of("first"));
         do {
             assertTrue(written.size() < 10_000, "The reassignment does not complete under load");
@@ -55,18 +62,22 @@ class ReassignmentTest {
         cluster.via(leader).produce("t", 0, "last");
 
         // A write that is retried across the change of leader may be there twice.
-        assertEquals(written, cluster.via(newcomer).values("t", 0).stream().distinct().toList());
+        assertEquals(
+                written,
+                cluster.via(newcomer).values("t", 0).stream().distinct().toList());
         assertNotEquals(leader, cluster.via(newcomer).leader("t", 0));
         cluster.await(
                 "the old replica is deleted",
-                () -> cluster.via(leader).replicas("t").isEmpty() && !cluster.broker(leader).hasFile(DIRECTORY));
+                () -> cluster.via(leader).replicas("t").isEmpty()
+                        && !cluster.broker(leader).hasFile(DIRECTORY));
         assertEquals(1, cluster.via(newcomer).replicas("t").size());
     }
 
     @Test
     void replicaThatWasRemovedWhileItsBrokerWasDownIsDeleted() {
         start(3, 1);
-        cluster.await("the replica has written a segment", () -> cluster.broker(3).hasFile(DIRECTORY));
+        cluster.await(
+                "the replica has written a segment", () -> cluster.broker(3).hasFile(DIRECTORY));
         cluster.kill(3);
         cluster.via(1).reassign("t", 0, List.of(2));
         // A new leader does not know the former members.
@@ -102,8 +113,11 @@ class ReassignmentTest {
     }
 
     private TransferLeadershipResponse transfer(int via, int to) {
-        return partitions(via).transferLeadership(
-                TransferLeadershipRequest.newBuilder().setTarget(partition("t", 0)).setToBroker(to).build());
+        return partitions(via)
+                .transferLeadership(TransferLeadershipRequest.newBuilder()
+                        .setTarget(partition("t", 0))
+                        .setToBroker(to)
+                        .build());
     }
 
     private PartitionServiceGrpc.PartitionServiceBlockingStub partitions(int via) {

@@ -115,7 +115,10 @@ class RecoveryAfterRollbackTest {
         createOn(1);
         IntStream.range(0, 40).forEach(_ -> cluster.via(1).produce("t", 0, "x".repeat(100_000)));
         var _ = PartitionServiceGrpc.newBlockingStub(cluster.via(1).channel())
-                .deleteRecords(DeleteRecordsRequest.newBuilder().setTarget(partition("t", 0)).setBeforeOffset(15).build());
+                .deleteRecords(DeleteRecordsRequest.newBuilder()
+                        .setTarget(partition("t", 0))
+                        .setBeforeOffset(15)
+                        .build());
         cluster.await("the first segment is deleted", () -> !cluster.broker(1).hasFile(FIRST_SEGMENT));
         var _ = MembershipServiceGrpc.newBlockingStub(cluster.via(1).channel())
                 .changeReplicationFactor(ChangeReplicationFactorRequest.newBuilder()
@@ -170,35 +173,52 @@ class RecoveryAfterRollbackTest {
 
     private void moveGroupsTo(int brokerId) {
         var _ = PartitionServiceGrpc.newBlockingStub(cluster.via(1).channel())
-                .reassignPartition(ReassignPartitionRequest.newBuilder().setTarget(partition(GroupTopic.NAME, 0)).addReplicas(brokerId).build());
+                .reassignPartition(ReassignPartitionRequest.newBuilder()
+                        .setTarget(partition(GroupTopic.NAME, 0))
+                        .addReplicas(brokerId)
+                        .build());
         cluster.eventually(() -> assertEquals(
-                List.of(brokerId), cluster.via(1).topic(GroupTopic.NAME).getTopic().getPartitions(0).getReplicasList()));
+                List.of(brokerId),
+                cluster.via(1)
+                        .topic(GroupTopic.NAME)
+                        .getTopic()
+                        .getPartitions(0)
+                        .getReplicasList()));
     }
 
     private void commitEnd(int via, String group) {
-        cluster.eventually(() -> OffsetServiceGrpc.newBlockingStub(cluster.via(via).channel())
-                .resetOffsets(ResetOffsetsRequest.newBuilder().setGroup(group).addTopics("t").setLatest(true).build()));
+        cluster.eventually(
+                () -> OffsetServiceGrpc.newBlockingStub(cluster.via(via).channel())
+                        .resetOffsets(ResetOffsetsRequest.newBuilder()
+                                .setGroup(group)
+                                .addTopics("t")
+                                .setLatest(true)
+                                .build()));
     }
 
     private InitTransactionsResponse initTransactions(int via, String instance) {
-        return cluster.retry(() -> TransactionServiceGrpc.newBlockingStub(cluster.via(via).channel())
-                .initTransactions(InitTransactionsRequest.newBuilder()
-                        .setTransactionalId("id")
-                        .setTransactionTimeoutMs(60_000)
-                        .setInstanceId(instance)
-                        .build()));
+        return cluster.retry(
+                () -> TransactionServiceGrpc.newBlockingStub(cluster.via(via).channel())
+                        .initTransactions(InitTransactionsRequest.newBuilder()
+                                .setTransactionalId("id")
+                                .setTransactionTimeoutMs(60_000)
+                                .setInstanceId(instance)
+                                .build()));
     }
 
     /** Commits one record as a new instance of the producer, which increments its epoch. */
     private void commitTransaction(int via, String value) {
         InitTransactionsResponse producer = initTransactions(via, value);
-        produce(via, ProduceRequest.newBuilder()
-                .setTransactionalId("id")
-                .addWrites(write(Record.newBuilder().setValue(ByteString.copyFromUtf8(value)))
-                        .setProducer(ProducerSequence.newBuilder()
-                                .setProducerId(producer.getProducerId())
-                                .setProducerEpoch(producer.getProducerEpoch()))));
-        cluster.eventually(() -> TransactionServiceGrpc.newBlockingStub(cluster.via(via).channel())
+        produce(
+                via,
+                ProduceRequest.newBuilder()
+                        .setTransactionalId("id")
+                        .addWrites(write(Record.newBuilder().setValue(ByteString.copyFromUtf8(value)))
+                                .setProducer(ProducerSequence.newBuilder()
+                                        .setProducerId(producer.getProducerId())
+                                        .setProducerEpoch(producer.getProducerEpoch()))));
+        cluster.eventually(() -> TransactionServiceGrpc.newBlockingStub(
+                        cluster.via(via).channel())
                 .endTransaction(EndTransactionRequest.newBuilder()
                         .setTransaction(TransactionalProducer.newBuilder()
                                 .setTransactionalId("id")
@@ -209,22 +229,27 @@ class RecoveryAfterRollbackTest {
     }
 
     private void put(int via, String key, String value) {
-        produce(via, ProduceRequest.newBuilder()
-                .addWrites(write(Record.newBuilder()
-                        .setHasKey(true)
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .setValue(ByteString.copyFromUtf8(value)))));
+        produce(
+                via,
+                ProduceRequest.newBuilder()
+                        .addWrites(write(Record.newBuilder()
+                                .setHasKey(true)
+                                .setKey(ByteString.copyFromUtf8(key))
+                                .setValue(ByteString.copyFromUtf8(value)))));
     }
 
     private static PartitionWrite.Builder write(Record.Builder record) {
-        return PartitionWrite.newBuilder().setTarget(partition("t", 0)).setRecords(RecordList.newBuilder().addRecords(record));
+        return PartitionWrite.newBuilder()
+                .setTarget(partition("t", 0))
+                .setRecords(RecordList.newBuilder().addRecords(record));
     }
 
     /** Waits for a leader first, so that no retry writes the record twice. */
     private void produce(int via, ProduceRequest.Builder request) {
         var _ = cluster.via(via).endOffset("t", 0);
         cluster.eventually(() -> {
-            PartitionWriteResult result = ProduceServiceGrpc.newBlockingStub(cluster.via(via).channel())
+            PartitionWriteResult result = ProduceServiceGrpc.newBlockingStub(
+                            cluster.via(via).channel())
                     .produce(request.setAcks(AckLevel.ACK_LEVEL_QUORUM).build())
                     .getResults(0);
             assertTrue(result.hasAppended(), result::toString);
@@ -234,9 +259,11 @@ class RecoveryAfterRollbackTest {
     /** Waits until the partition has no open transaction, and returns its committed values. */
     private List<String> readCommitted(int via, long fromOffset) {
         List<String> values = new ArrayList<>();
-        FetchPartition.Builder position = FetchPartition.newBuilder().setTarget(partition("t", 0)).setOffset(fromOffset);
+        FetchPartition.Builder position =
+                FetchPartition.newBuilder().setTarget(partition("t", 0)).setOffset(fromOffset);
         cluster.eventually(() -> {
-            FetchedPartition fetched = FetchServiceGrpc.newBlockingStub(cluster.via(via).channel())
+            FetchedPartition fetched = FetchServiceGrpc.newBlockingStub(
+                            cluster.via(via).channel())
                     .fetch(FetchRequest.newBuilder()
                             .setIsolationLevel(IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED)
                             .setConsistency(FetchConsistency.FETCH_CONSISTENCY_LINEARIZABLE)
@@ -244,7 +271,10 @@ class RecoveryAfterRollbackTest {
                             .build())
                     .getPartitions(0);
             assertTrue(fetched.hasData(), fetched::toString);
-            fetched.getData().getRecords().getRecordsList().forEach(record -> values.add(record.getValue().toStringUtf8()));
+            fetched.getData()
+                    .getRecords()
+                    .getRecordsList()
+                    .forEach(record -> values.add(record.getValue().toStringUtf8()));
             position.setOffset(fetched.getData().getNextOffset());
             assertEquals(fetched.getData().getHighWatermark(), position.getOffset());
         });

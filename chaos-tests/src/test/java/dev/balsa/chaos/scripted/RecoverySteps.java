@@ -24,7 +24,9 @@ record RecoverySteps(ScriptedCluster cluster) {
     /** Waits until the brokers are registered and have caught up with the metadata. */
     void awaitReady(int... ids) {
         for (int id : ids) {
-            cluster.await("broker " + id + " is ready", () -> cluster.broker(id).node().isReady());
+            cluster.await(
+                    "broker " + id + " is ready",
+                    () -> cluster.broker(id).node().isReady());
         }
     }
 
@@ -42,7 +44,8 @@ record RecoverySteps(ScriptedCluster cluster) {
     void assertKeepsWaiting(ScriptedBroker waiting, String reason) {
         waiting.launch();
         cluster.advance(Duration.ofMillis(1));
-        Runnable namesReason = () -> assertTrue(waiting.node().waitingFor().contains(reason), waiting.node()::waitingFor);
+        Runnable namesReason =
+                () -> assertTrue(waiting.node().waitingFor().contains(reason), waiting.node()::waitingFor);
         cluster.eventually(namesReason);
         assertThroughout(Duration.ofSeconds(10), () -> {
             namesReason.run();

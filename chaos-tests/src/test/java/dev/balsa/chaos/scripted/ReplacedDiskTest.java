@@ -41,13 +41,16 @@ class ReplacedDiskTest {
 
     @Test
     void wipedBrokerRegainsReplicasAndControllerVote() {
-        List<String> values = IntStream.rangeClosed(0, 20).mapToObj(i -> "v" + i).toList();
+        List<String> values =
+                IntStream.rangeClosed(0, 20).mapToObj(i -> "v" + i).toList();
         values.subList(0, 20).forEach(value -> cluster.via(1).produce("t", 0, value));
         cluster.kill(3);
         steps.replace(3);
 
-        cluster.await("the replica is back", () -> cluster.via(3).replicas("t").size() == 1
-                && cluster.via(3).health().getUnderReplicatedCount() == 0);
+        cluster.await(
+                "the replica is back",
+                () -> cluster.via(3).replicas("t").size() == 1
+                        && cluster.via(3).health().getUnderReplicatedCount() == 0);
         assertTrue(cluster.via(3).health().getBrokersList().stream().allMatch(ClusterBroker::getControllerVoter));
 
         // With broker 2 down, every quorum needs the new replica.
@@ -102,9 +105,12 @@ class ReplacedDiskTest {
     private Map<RaftGroupId, HardState> votes(int id) throws IOException {
         ScriptedBroker broker = cluster.broker(id);
         // Recovery writes, so it runs on a copy of the disk.
-        try (JournaledLogStore store = JournaledLogStore.openManual(broker.disk().afterKill(), broker.path(""), SMALL_STORE, () -> 0)) {
+        try (JournaledLogStore store =
+                JournaledLogStore.openManual(broker.disk().afterKill(), broker.path(""), SMALL_STORE, () -> 0)) {
             return store.groups().stream()
-                    .collect(Collectors.toMap(log -> log.descriptor().group(), log -> log.recovered().hardState()));
+                    .collect(Collectors.toMap(
+                            log -> log.descriptor().group(),
+                            log -> log.recovered().hardState()));
         }
     }
 

@@ -41,7 +41,8 @@ class RestoreTest {
     private static final TopicPartition FIRST = partition("orders", 0);
     private static final TopicPartition SECOND = partition("orders", 1);
 
-    private final ScriptedCluster original = new ScriptedCluster(3, 3).withObjectStore().startAll();
+    private final ScriptedCluster original =
+            new ScriptedCluster(3, 3).withObjectStore().startAll();
     private final ScriptedStore store = original.store();
     private final BackupCalls ofOriginal = new BackupCalls(original);
     private ScriptedCluster single;
@@ -89,7 +90,9 @@ class RestoreTest {
 
         assertEquals(2, job.getDonePartitions());
         assertTrue(job.getWarningsList().toString().contains("too few brokers"), job::toString);
-        assertEquals(Map.of("min.insync.replicas", "2", "retention.ms", "604800000"), image(single).topic("orders").configs());
+        assertEquals(
+                Map.of("min.insync.replicas", "2", "retention.ms", "604800000"),
+                image(single).topic("orders").configs());
         assertEquals(image(original).security(), image(single).security());
         assertTrue(image(single).nextProducerId() > image(original).nextProducerId());
         assertContinuesFromTheCut(single);
@@ -122,12 +125,19 @@ class RestoreTest {
         assertEquals(1, single.via(1).leader("orders", 0));
 
         TextCalls calls = TextCalls.of(single);
-        assertEquals("NO_LEADER", single.via(1).tryProduce("orders", 0, "early").getError().getReason());
-        assertEquals("NO_LEADER", single.via(1).tryProduce("new", 0, "early").getError().getReason());
+        assertEquals(
+                "NO_LEADER",
+                single.via(1).tryProduce("orders", 0, "early").getError().getReason());
+        assertEquals(
+                "NO_LEADER",
+                single.via(1).tryProduce("new", 0, "early").getError().getReason());
         assertEquals(List.of("orders"), topics(single));
         assertEquals("NO_LEADER", failureOf(() -> calls.send(OffsetServiceGrpc.getFetchOffsetsMethod(), "group: 'g'")));
-        assertEquals("NO_LEADER", failureOf(() -> calls.send(TransactionServiceGrpc.getWriteTransactionMethod(), write(1))));
-        assertEquals("BACKUP_IN_PROGRESS", failureOf(() -> calls.send(TopicServiceGrpc.getDeleteTopicMethod(), "name: 'orders'")));
+        assertEquals(
+                "NO_LEADER", failureOf(() -> calls.send(TransactionServiceGrpc.getWriteTransactionMethod(), write(1))));
+        assertEquals(
+                "BACKUP_IN_PROGRESS",
+                failureOf(() -> calls.send(TopicServiceGrpc.getDeleteTopicMethod(), "name: 'orders'")));
 
         assertEquals(job.getJobId(), ofSingle.cancelRestore().getJobId());
         assertEquals(List.of(), topics(single));
@@ -154,7 +164,8 @@ class RestoreTest {
     void everyFailedReplicaIsReportedAsFailed() {
         var failed = new RestoreProgress(new PartitionId("orders", 0), 0, 1, "the disk is full", false);
         Replicas replicas = original.broker(1).node().broker().replicas();
-        var agent = new RestoreAgent(() -> image(original), replicas, () -> Collections.nCopies(1_000, failed), null, null, () -> 0);
+        var agent = new RestoreAgent(
+                () -> image(original), replicas, () -> Collections.nCopies(1_000, failed), null, null, () -> 0);
 
         assertEquals(
                 1_000,
@@ -182,7 +193,8 @@ class RestoreTest {
 
     @Test
     void topicIsRestoredBesideItsOriginal() {
-        ofOriginal.complete(ofOriginal.restore(backup, "topic: 'orders' new_name: 'copy' configs {key: 'retention.ms' value: '-1'}"));
+        ofOriginal.complete(ofOriginal.restore(
+                backup, "topic: 'orders' new_name: 'copy' configs {key: 'retention.ms' value: '-1'}"));
 
         TextTransactions client = client(original);
         TopicPartition copy = partition("copy", 0);
@@ -193,12 +205,15 @@ class RestoreTest {
         assertEquals(List.of("w1", "open", "w2"), client.readCommitted(FIRST));
         assertEquals(-1, client.stableOffset("g", copy));
         assertEquals("-1", image(original).topic("copy").configs().get("retention.ms"));
-        assertNotEquals(image(original).topic("orders").id(), image(original).topic("copy").id());
+        assertNotEquals(
+                image(original).topic("orders").id(),
+                image(original).topic("copy").id());
     }
 
     @Test
     void tieredSegmentsAreCopiedAndAbandonedCopiesCollected() {
-        TieredTopic source = new TieredTopic(single, "tiered").create(Map.of("retention.ms", "-1", "local.retention.bytes", "0"));
+        TieredTopic source =
+                new TieredTopic(single, "tiered").create(Map.of("retention.ms", "-1", "local.retention.bytes", "0"));
         source.fillTo(3);
         source.awaitLocalStart(2);
         Backup tiered = ofSingle.backUp();
@@ -226,8 +241,11 @@ class RestoreTest {
     private void assertContinuesFromTheCut(ScriptedCluster cluster) {
         TextTransactions client = client(cluster);
         assertEquals(List.of("w1"), client.readCommitted(FIRST));
-        FetchedOffset offset = client.calls().call(OffsetServiceGrpc.getFetchOffsetsMethod(), "group: 'g'").getOffsets(0);
-        assertEquals(List.of(1L, 1, "note"), List.of(offset.getOffset(), offset.getLeaderEpoch(), offset.getMetadata()));
+        FetchedOffset offset = client.calls()
+                .call(OffsetServiceGrpc.getFetchOffsetsMethod(), "group: 'g'")
+                .getOffsets(0);
+        assertEquals(
+                List.of(1L, 1, "note"), List.of(offset.getOffset(), offset.getLeaderEpoch(), offset.getMetadata()));
         assertEquals(-1, client.stableOffset("pending", FIRST));
         assertEquals("PRODUCER_FENCED", failureOf(() -> client.commit(open)));
         assertTrue(client.write(write(1)).getDuplicate());
@@ -240,14 +258,20 @@ class RestoreTest {
         return "transactional_id: 'writer' sequence: " + sequence
                 + " writes {" + TextTransactions.record(FIRST, "w" + sequence) + "}"
                 + " writes {" + TextTransactions.record(SECOND, "w" + sequence) + "}"
-                + " offsets {group: 'g' offsets {target {%s} offset: %d leader_epoch: 1 metadata: 'note'}}".formatted(TextTransactions.text(FIRST), sequence);
+                + " offsets {group: 'g' offsets {target {%s} offset: %d leader_epoch: 1 metadata: 'note'}}"
+                        .formatted(TextTransactions.text(FIRST), sequence);
     }
 
     private String chunkKey() throws IOException {
         String manifest = new ObjectKeys(backup.getClusterId()).manifest(backup.getBackupId());
         BackupContents contents = StoredObjects.read(
-                store.objects(), StoredObjects.readManifest(store.objects(), manifest).getContents(), BackupContents.parser());
-        return StoredObjects.read(store.objects(), contents.getTopics(0).getPartitions(0).getDescription(), PartitionBackup.parser())
+                store.objects(),
+                StoredObjects.readManifest(store.objects(), manifest).getContents(),
+                BackupContents.parser());
+        return StoredObjects.read(
+                        store.objects(),
+                        contents.getTopics(0).getPartitions(0).getDescription(),
+                        PartitionBackup.parser())
                 .getObjects(0)
                 .getKey();
     }
@@ -265,6 +289,8 @@ class RestoreTest {
     }
 
     private static List<String> topics(ScriptedCluster cluster) {
-        return image(cluster).topics().keySet().stream().filter(name -> !TopicName.isInternal(name)).toList();
+        return image(cluster).topics().keySet().stream()
+                .filter(name -> !TopicName.isInternal(name))
+                .toList();
     }
 }

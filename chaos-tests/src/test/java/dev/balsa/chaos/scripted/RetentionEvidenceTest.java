@@ -25,7 +25,9 @@ class RetentionEvidenceTest {
     private ScriptedCluster cluster;
 
     private void start(int size) {
-        cluster = new ScriptedCluster(size, size).option("log.retention.check.interval.ms", "100").startAll();
+        cluster = new ScriptedCluster(size, size)
+                .option("log.retention.check.interval.ms", "100")
+                .startAll();
     }
 
     @Test
@@ -107,7 +109,8 @@ class RetentionEvidenceTest {
         cluster.await(
                 "the pause is reported",
                 () -> has(cluster.via(leader).health().getWarningsList(), "RETENTION_PAUSED", leader));
-        assertTrue(cluster.broker(leader).image().version() < cluster.broker(controller).image().version());
+        assertTrue(cluster.broker(leader).image().version()
+                < cluster.broker(controller).image().version());
         cluster.heal();
         awaitRetention(leader, "short");
 
@@ -128,7 +131,8 @@ class RetentionEvidenceTest {
 
     /** Returns when the simulation began according to the record's append time, which a wrong clock must not change. */
     private long produceAndInferEpoch(int via, String value) {
-        return cluster.via(via).produce("kept", 0, value).getAppendTimeMs() - cluster.elapsed().toMillis();
+        return cluster.via(via).produce("kept", 0, value).getAppendTimeMs()
+                - cluster.elapsed().toMillis();
     }
 
     /** Lets a record expire on a broker, which shows that its retention checks run. */
@@ -140,12 +144,14 @@ class RetentionEvidenceTest {
 
     private void produceWithKey(int via, String topic) {
         ByteString text = ByteString.copyFromUtf8("same");
-        PartitionWriteResult result = ProduceServiceGrpc.newBlockingStub(cluster.via(via).channel())
+        PartitionWriteResult result = ProduceServiceGrpc.newBlockingStub(
+                        cluster.via(via).channel())
                 .produce(ProduceRequest.newBuilder()
                         .addWrites(PartitionWrite.newBuilder()
                                 .setTarget(partition(topic, 0))
                                 .setRecords(RecordList.newBuilder()
-                                        .addRecords(Record.newBuilder().setKey(text).setValue(text))))
+                                        .addRecords(
+                                                Record.newBuilder().setKey(text).setValue(text))))
                         .build())
                 .getResults(0);
         assertTrue(result.hasAppended(), result::toString);

@@ -53,7 +53,9 @@ class RetentionTest {
         assertEquals(0, produce(1, 0).getBaseOffset());
         int leader = cluster.via(1).leader("t", 0);
         int lagging = leader % 3 + 1;
-        cluster.await("entry 3 has set the topic's segment size", () -> replica(leader).getCommitIndex() >= 3);
+        cluster.await(
+                "entry 3 has set the topic's segment size",
+                () -> replica(leader).getCommitIndex() >= 3);
         cluster.kill(lagging);
         int last = 45;
         for (int sequence = 1; sequence <= last; sequence++) {
@@ -118,7 +120,9 @@ class RetentionTest {
         }
         assertEquals(5, deleteRecords(1, -1));
         int leader = cluster.via(1).leader("t", 0);
-        assertEquals("OFFSET_OUT_OF_RANGE", cluster.via(leader).fetch("t", 0, 4).getError().getReason());
+        assertEquals(
+                "OFFSET_OUT_OF_RANGE",
+                cluster.via(leader).fetch("t", 0, 4).getError().getReason());
         assertEquals(5, produce(1, 5).getBaseOffset());
     }
 
@@ -134,20 +138,27 @@ class RetentionTest {
                                 batch.build(new ProducerStamp(producerId, (short) 0, sequence, false)))))
                 .build();
         return cluster.retry(() -> {
-            PartitionWriteResult result =
-                    ProduceServiceGrpc.newBlockingStub(cluster.via(via).channel()).produce(request).getResults(0);
+            PartitionWriteResult result = ProduceServiceGrpc.newBlockingStub(
+                            cluster.via(via).channel())
+                    .produce(request)
+                    .getResults(0);
             assertTrue(result.hasAppended(), result::toString);
             return result.getAppended();
         });
     }
 
     private long offsetAt(long timestampMs) {
-        return cluster.via(1).listOffset("t", 0, ListOffsetsPartition.newBuilder().setTimestampMs(timestampMs));
+        return cluster.via(1)
+                .listOffset("t", 0, ListOffsetsPartition.newBuilder().setTimestampMs(timestampMs));
     }
 
     private void setRetentionMs(String value) {
-        var request = AlterTopicRequest.newBuilder().setName("t").putSetConfigs("retention.ms", value).build();
-        var response = TopicServiceGrpc.newBlockingStub(cluster.via(1).channel()).alterTopic(request);
+        var request = AlterTopicRequest.newBuilder()
+                .setName("t")
+                .putSetConfigs("retention.ms", value)
+                .build();
+        var response =
+                TopicServiceGrpc.newBlockingStub(cluster.via(1).channel()).alterTopic(request);
         assertEquals(value, response.getConfigsMap().get("retention.ms"));
     }
 
@@ -177,7 +188,10 @@ class RetentionTest {
     }
 
     private void assertSameClosedSegments(ScriptedBroker one, ScriptedBroker other) throws IOException {
-        List<String> both = segments(one.id()).stream().filter(segments(other.id())::contains).sorted().toList();
+        List<String> both = segments(one.id()).stream()
+                .filter(segments(other.id())::contains)
+                .sorted()
+                .toList();
         assertTrue(both.size() > 1, segments(one.id()) + " and " + segments(other.id()));
         for (String name : both.subList(0, both.size() - 1)) {
             String file = "topics/t-0/" + name;

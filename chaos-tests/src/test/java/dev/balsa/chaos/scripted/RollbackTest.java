@@ -139,7 +139,9 @@ class RollbackTest {
     }
 
     private List<String> quarantineCauses(int id) throws IOException {
-        return quarantined(id).stream().map(one -> one.reason().substring(0, one.reason().indexOf(':'))).toList();
+        return quarantined(id).stream()
+                .map(one -> one.reason().substring(0, one.reason().indexOf(':')))
+                .toList();
     }
 
     /** Returns the entries of the last replica in a data directory, as text. */

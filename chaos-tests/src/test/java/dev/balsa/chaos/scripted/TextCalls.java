@@ -29,7 +29,8 @@ record TextCalls(ScriptedCluster cluster, int via) {
 
     /** Sends the request once. */
     <Q, R> R send(MethodDescriptor<Q, R> method, String text) {
-        return ClientCalls.blockingUnaryCall(cluster.via(via).channel(), method, CallOptions.DEFAULT, parse(method, text));
+        return ClientCalls.blockingUnaryCall(
+                cluster.via(via).channel(), method, CallOptions.DEFAULT, parse(method, text));
     }
 
     /** Sends the request without waiting for the response. */
@@ -74,7 +75,8 @@ record TextCalls(ScriptedCluster cluster, int via) {
         cluster.await("the call ends", call::isDone);
         return call.state() == Future.State.SUCCESS
                 ? errorsIn(call.resultNow())
-                : Set.of(FailedCall.of((StatusRuntimeException) call.exceptionNow()).reason());
+                : Set.of(FailedCall.of((StatusRuntimeException) call.exceptionNow())
+                        .reason());
     }
 
     /** @param type TOPIC, GROUP or BROKER */
@@ -99,7 +101,8 @@ record TextCalls(ScriptedCluster cluster, int via) {
 
     private static <Q> Q parse(MethodDescriptor<Q, ?> method, String text) {
         var marshaller = (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
-        Message.Builder builder = ((Message) Objects.requireNonNull(marshaller.getMessagePrototype())).newBuilderForType();
+        Message.Builder builder =
+                ((Message) Objects.requireNonNull(marshaller.getMessagePrototype())).newBuilderForType();
         try {
             TextFormat.merge(text, builder);
         } catch (TextFormat.ParseException e) {

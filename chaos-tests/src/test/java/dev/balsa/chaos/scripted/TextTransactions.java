@@ -43,7 +43,8 @@ record TextTransactions(TextCalls calls) {
     void commitOffset(TransactionalProducer transaction, String group, TopicPartition target, long offset) {
         var _ = calls.untilAccepted(
                 OffsetServiceGrpc.getCommitOffsetsMethod(),
-                "transaction {%s} group: '%s' offsets {target {%s} offset: %d}".formatted(text(transaction), group, text(target), offset));
+                "transaction {%s} group: '%s' offsets {target {%s} offset: %d}"
+                        .formatted(text(transaction), group, text(target), offset));
     }
 
     /** Waits until no offset is pending, and returns the committed one or -1. */
@@ -70,9 +71,13 @@ record TextTransactions(TextCalls calls) {
         String request = "isolation_level: ISOLATION_LEVEL_READ_COMMITTED consistency: FETCH_CONSISTENCY_LINEARIZABLE"
                 + " partitions {target {" + text(target) + "}}";
         return calls.cluster().retry(() -> {
-            var data = calls.untilAccepted(FetchServiceGrpc.getFetchMethod(), request).getPartitions(0).getData();
+            var data = calls.untilAccepted(FetchServiceGrpc.getFetchMethod(), request)
+                    .getPartitions(0)
+                    .getData();
             assertEquals(data.getHighWatermark(), data.getNextOffset());
-            return data.getRecords().getRecordsList().stream().map(record -> record.getValue().toStringUtf8()).toList();
+            return data.getRecords().getRecordsList().stream()
+                    .map(record -> record.getValue().toStringUtf8())
+                    .toList();
         });
     }
 

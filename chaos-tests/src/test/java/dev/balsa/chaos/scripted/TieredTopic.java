@@ -38,7 +38,8 @@ record TieredTopic(ScriptedCluster cluster, String name) {
 
     void alter(Map<String, String> options) {
         StringBuilder request = new StringBuilder("name: '" + name + "'");
-        new TreeMap<>(options).forEach((key, value) -> request.append(" set_configs {key: '%s' value: '%s'}".formatted(key, value)));
+        new TreeMap<>(options)
+                .forEach((key, value) -> request.append(" set_configs {key: '%s' value: '%s'}".formatted(key, value)));
         var _ = TextCalls.of(cluster).call(TopicServiceGrpc.getAlterTopicMethod(), request.toString());
     }
 
@@ -54,11 +55,16 @@ record TieredTopic(ScriptedCluster cluster, String name) {
 
     void deleteBefore(long offset) {
         var _ = TextCalls.of(cluster)
-                .call(PartitionServiceGrpc.getDeleteRecordsMethod(), "target {topic: '%s'} before_offset: %d".formatted(name, offset));
+                .call(
+                        PartitionServiceGrpc.getDeleteRecordsMethod(),
+                        "target {topic: '%s'} before_offset: %d".formatted(name, offset));
     }
 
     PartitionReplica replica(int id) {
-        PartitionReplica replica = Objects.requireNonNull(cluster.broker(id).node().broker()).replicas().find(new PartitionId(name, 0));
+        PartitionReplica replica = Objects.requireNonNull(
+                        cluster.broker(id).node().broker())
+                .replicas()
+                .find(new PartitionId(name, 0));
         assertNotNull(replica, "Broker " + id + " has no replica");
         return Objects.requireNonNull(replica);
     }
@@ -87,7 +93,8 @@ record TieredTopic(ScriptedCluster cluster, String name) {
     void awaitUploaded(int segments) {
         cluster.eventually(() -> {
             TieringStatus status = status();
-            assertEquals(new TieringStatus(segments, status.remoteBytes(), status.localStartOffset(), 0, 0, ""), status);
+            assertEquals(
+                    new TieringStatus(segments, status.remoteBytes(), status.localStartOffset(), 0, 0, ""), status);
         });
     }
 
@@ -112,7 +119,9 @@ record TieredTopic(ScriptedCluster cluster, String name) {
         for (int id : cluster.running()) {
             cluster.eventually(() -> {
                 List<Path> files = files(id);
-                assertTrue(!files.isEmpty() && files.getFirst().endsWith("%020d.log".formatted(offset)), id + ": " + files);
+                assertTrue(
+                        !files.isEmpty() && files.getFirst().endsWith("%020d.log".formatted(offset)),
+                        id + ": " + files);
             });
         }
     }
@@ -125,11 +134,16 @@ record TieredTopic(ScriptedCluster cluster, String name) {
     void awaitRecords(long startOffset, long endOffset) {
         cluster.eventually(() -> {
             assertEquals(startOffset, logStart());
-            assertEquals(startOffset, cluster.via(via()).listOffset(name, 0, ListOffsetsPartition.newBuilder().setTimestampMs(0)));
+            assertEquals(
+                    startOffset,
+                    cluster.via(via())
+                            .listOffset(
+                                    name, 0, ListOffsetsPartition.newBuilder().setTimestampMs(0)));
             for (long offset = startOffset; offset < endOffset; offset++) {
                 FetchedPartition fetched = cluster.via(via()).fetch(name, 0, offset);
                 assertTrue(fetched.hasData(), fetched.getError()::toString);
-                assertEquals(offset, fetched.getData().getRecords().getRecords(0).getOffset());
+                assertEquals(
+                        offset, fetched.getData().getRecords().getRecords(0).getOffset());
             }
         });
     }

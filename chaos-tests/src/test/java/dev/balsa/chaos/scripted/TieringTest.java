@@ -86,7 +86,9 @@ class TieringTest {
         topic.fillTo(2);
         topic.awaitUploaded(1);
         assertFalse(isFirst.get());
-        assertArrayEquals(cluster.broker(1).disk().content(topic.files(1).getFirst()), store.get(topic.objects(".log").getFirst()));
+        assertArrayEquals(
+                cluster.broker(1).disk().content(topic.files(1).getFirst()),
+                store.get(topic.objects(".log").getFirst()));
     }
 
     @Test
@@ -149,8 +151,8 @@ class TieringTest {
         topic.awaitRecords(0, 3);
 
         topic.restartWithoutStateAndSnapshots(1);
-        cluster.eventually(() -> assertTrue(
-                cluster.via(1).health().getProblemsList().toString().contains("has lost its state")));
+        cluster.eventually(() ->
+                assertTrue(cluster.via(1).health().getProblemsList().toString().contains("has lost its state")));
         topic.fillTo(5);
         topic.awaitLocalStart(4);
         assertEquals(0, topic.logStart());
@@ -192,8 +194,8 @@ class TieringTest {
         topic.fillTo(5);
         leaveFullFollowerBehind(topic);
         List.of(1, 2).forEach(id -> cluster.broker(id).disk().leaveFree(RESERVE_BYTES * 15 / 16));
-        cluster.eventually(() ->
-                assertTrue(cluster.via(1).tryProduce(topic.name(), 0, "x").hasError()));
+        cluster.eventually(
+                () -> assertTrue(cluster.via(1).tryProduce(topic.name(), 0, "x").hasError()));
 
         store.heal();
         cluster.eventually(() -> assertEquals(
@@ -233,8 +235,7 @@ class TieringTest {
         cluster.broker(3).disk().leaveFree(RESERVE_BYTES * 5 / 8);
         cluster.eventually(() -> {
             cluster.via(1).produce(topic.name(), 0, "missed");
-            assertTrue(
-                    cluster.via(1).health().getProblemsList().toString().contains("once its disk has space"));
+            assertTrue(cluster.via(1).health().getProblemsList().toString().contains("once its disk has space"));
         });
     }
 }

@@ -63,8 +63,8 @@ class TransactionClusterTest {
             client.produce(transaction, "aborted", partitions);
             var describe =
                     DescribeProducersRequest.newBuilder().setTarget(partition).build();
-            ProducerDescription open =
-                    client.retry(() -> client.service().describeProducers(describe)).getProducers(0);
+            ProducerDescription open = client.retry(() -> client.service().describeProducers(describe))
+                    .getProducers(0);
             var abort = AbortOpenTransactionRequest.newBuilder()
                     .setTarget(partition)
                     .setProducerId(open.getProducerId())
@@ -129,7 +129,8 @@ class TransactionClusterTest {
         List<String> expected = new ArrayList<>();
         for (int sequence = 1; sequence <= 5; sequence++) {
             expected.add("v" + sequence);
-            WriteTransactionRequest request = process("once", sequence, expected.getLast(), partitions).build();
+            WriteTransactionRequest request =
+                    process("once", sequence, expected.getLast(), partitions).build();
             List<WriteTransactionResponse> responses = writeThroughAllBrokers(request);
             WriteTransactionResponse repeated = client.write(request);
             assertTrue(repeated.getDuplicate());
@@ -142,10 +143,12 @@ class TransactionClusterTest {
                         client.write(process("once", 5, "other", partitions).build())));
         assertEquals(
                 "OUT_OF_ORDER_SEQUENCE",
-                failureOf(() -> client.write(process("once", 4, "v4", partitions).build())));
+                failureOf(
+                        () -> client.write(process("once", 4, "v4", partitions).build())));
         assertEquals(
                 "OFFSET_MISMATCH",
-                failureOf(() -> client.write(process("zombie", 5, "v5", partitions).build())));
+                failureOf(() ->
+                        client.write(process("zombie", 5, "v5", partitions).build())));
         WriteTransactionRequest partial = process("once", 6, "v6", partitions)
                 .addWrites(TransactionalClient.write(partition("once", 2), "v6"))
                 .build();
@@ -181,7 +184,9 @@ class TransactionClusterTest {
     /** Sends the request to every broker at the same instant, and repeats the attempts that may be retried. */
     private List<WriteTransactionResponse> writeThroughAllBrokers(WriteTransactionRequest request) {
         var attempts = cluster.running().stream()
-                .map(via -> TransactionServiceGrpc.newFutureStub(cluster.via(via).channel()).writeTransaction(request))
+                .map(via -> TransactionServiceGrpc.newFutureStub(
+                                cluster.via(via).channel())
+                        .writeTransaction(request))
                 .toList();
         cluster.await("all attempts have ended", () -> attempts.stream().allMatch(Future::isDone));
         List<WriteTransactionResponse> responses = new ArrayList<>();

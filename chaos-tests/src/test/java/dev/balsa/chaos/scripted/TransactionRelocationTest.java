@@ -60,10 +60,14 @@ class TransactionRelocationTest {
     }
 
     private void deleteFirstSegment(int broker) {
-        Supplier<Boolean> exists = () -> cluster.broker(broker).segments("moved-0").contains(RetentionTest.FIRST_SEGMENT);
+        Supplier<Boolean> exists =
+                () -> cluster.broker(broker).segments("moved-0").contains(RetentionTest.FIRST_SEGMENT);
         cluster.await("the first segment is written", exists::get);
         var _ = PartitionServiceGrpc.newBlockingStub(cluster.via(1).channel())
-                .deleteRecords(DeleteRecordsRequest.newBuilder().setTarget(TARGET).setBeforeOffset(START_OFFSET).build());
+                .deleteRecords(DeleteRecordsRequest.newBuilder()
+                        .setTarget(TARGET)
+                        .setBeforeOffset(START_OFFSET)
+                        .build());
         cluster.await("the first segment is deleted", () -> !exists.get());
     }
 

@@ -87,8 +87,8 @@ record TransactionalClient(ScriptedCluster cluster, int via) {
                             .setProducerEpoch(transaction.getProducerEpoch())));
         }
         retry(() -> {
-            ProduceResponse response = ProduceServiceGrpc.newBlockingStub(channel())
-                    .produce(request.build());
+            ProduceResponse response =
+                    ProduceServiceGrpc.newBlockingStub(channel()).produce(request.build());
             response.getResultsList().forEach(result -> check(result.getError()));
             return response;
         });
@@ -177,7 +177,8 @@ record TransactionalClient(ScriptedCluster cluster, int via) {
                 .addPartitions(FetchPartition.newBuilder().setTarget(partition).setOffset(offset))
                 .build();
         return retry(() -> {
-            FetchedPartition fetched = FetchServiceGrpc.newBlockingStub(channel()).fetch(request).getPartitions(0);
+            FetchedPartition fetched =
+                    FetchServiceGrpc.newBlockingStub(channel()).fetch(request).getPartitions(0);
             check(fetched.getError());
             return fetched.getData();
         });

@@ -40,7 +40,8 @@ public final class ScriptedStore {
     }
 
     public byte[] get(String key) {
-        return Objects.requireNonNull(bucket.objects().contents(key).get(key), key).clone();
+        return Objects.requireNonNull(bucket.objects().contents(key).get(key), key)
+                .clone();
     }
 
     public void put(String key, byte[] bytes) {

@@ -38,7 +38,8 @@ class BrokerProcessTest {
         ProcessHandle process = broker.startDetached(SLEEPER);
         try {
             Path name = Path.of("/proc", Long.toString(process.pid()), "comm");
-            await("the shell to become the broker").atMost(HANG_GUARD)
+            await("the shell to become the broker")
+                    .atMost(HANG_GUARD)
                     .until(() -> Files.readString(name).equals("sleep\n"));
             assertEquals(stat(ProcessHandle.current())[SESSION], stat(process)[SESSION]);
             assertEquals(IGNORED_SIGNALS, ignored(process) & IGNORED_SIGNALS);
@@ -92,14 +93,17 @@ class BrokerProcessTest {
                         Long.parseLong(parent.inputReader().readLine()))
                 .orElseThrow();
         try {
-            await("the shell to be replaced").atMost(HANG_GUARD)
+            await("the shell to be replaced")
+                    .atMost(HANG_GUARD)
                     .until(() -> parent.info().arguments().map(List::of).equals(Optional.of(List.of("600"))));
             BrokerProcess broker = new BrokerProcess(directory);
             PidFile.in(directory).write(child);
             assertEquals(Optional.of(child), broker.running());
 
             child.destroyForcibly();
-            await("the zombie to count as stopped").atMost(HANG_GUARD).until(() -> broker.running().isEmpty());
+            await("the zombie to count as stopped")
+                    .atMost(HANG_GUARD)
+                    .until(() -> broker.running().isEmpty());
             assertFalse(broker.stop(child, HANG_GUARD), "had to be killed");
             Assumptions.assumingThat(Files.exists(Path.of("/bin/ps")), () -> {
                 assertTrue(Processes.isZombieByPs(child));

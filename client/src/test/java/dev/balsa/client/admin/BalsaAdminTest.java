@@ -25,10 +25,14 @@ class BalsaAdminTest {
     private static BalsaAdmin admin(FakeCluster cluster, int timeoutMs) {
         return new BalsaAdmin(
                 Map.of(
-                        AdminOptions.BOOTSTRAP_SERVERS, cluster.bootstrap(),
-                        AdminOptions.RETRY_BACKOFF_MS, 2,
-                        AdminOptions.REQUEST_TIMEOUT_MS, timeoutMs,
-                        AdminOptions.DEFAULT_API_TIMEOUT_MS, timeoutMs),
+                        AdminOptions.BOOTSTRAP_SERVERS,
+                        cluster.bootstrap(),
+                        AdminOptions.RETRY_BACKOFF_MS,
+                        2,
+                        AdminOptions.REQUEST_TIMEOUT_MS,
+                        timeoutMs,
+                        AdminOptions.DEFAULT_API_TIMEOUT_MS,
+                        timeoutMs),
                 cluster.channels(),
                 new Random(1));
     }

@@ -77,8 +77,9 @@ class SocketLoopTest {
     private static GetMetadataResponse callWhileBusy(SocketLoop sockets, ManagedChannel channel) throws Exception {
         Inbox inbox = new Inbox(sockets);
         inbox.wake();
-        Future<GetMetadataResponse> response =
-                MetadataServiceGrpc.newFutureStub(channel).withWaitForReady().getMetadata(GetMetadataRequest.getDefaultInstance());
+        Future<GetMetadataResponse> response = MetadataServiceGrpc.newFutureStub(channel)
+                .withWaitForReady()
+                .getMetadata(GetMetadataRequest.getDefaultInstance());
         while (!response.isDone()) {
             inbox.await(HOUR_MS);
         }

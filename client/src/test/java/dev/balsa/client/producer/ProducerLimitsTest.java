@@ -64,7 +64,7 @@ class ProducerLimitsTest {
     }
 
     /** Sends a record while the expired one is still in flight, and then lets that request time out. */
-    private void sendAfterExpiry( Producer<String, String> producer) throws Exception {
+    private void sendAfterExpiry(Producer<String, String> producer) throws Exception {
         Future<RecordMetadata> next = producer.send(new ProducerRecord<>(TOPIC, "one"));
         clock.skip(SKIPPED_MS / 2);
         ProducerFixture.get(next);
@@ -74,7 +74,9 @@ class ProducerLimitsTest {
     private static BalsaException awaitAdvice(
             Producer<String, String> producer, ProducerRecord<String, String> record, String advice) {
         return Awaitility.await()
-                .until(() -> failure(producer.send(record)), failure -> message(failure).contains(advice));
+                .until(
+                        () -> failure(producer.send(record)),
+                        failure -> message(failure).contains(advice));
     }
 
     @Test
@@ -416,8 +418,8 @@ class ProducerLimitsTest {
     @Test
     void flushOverridesLinger() throws Exception {
         try (FakeCluster cluster = ProducerFixture.cluster(1, 1);
-                BalsaProducer<String, String> producer = ProducerFixture.producer(
-                        cluster, Map.of(ProducerConfig.LINGER_MS_CONFIG, HOUR_MS))) {
+                BalsaProducer<String, String> producer =
+                        ProducerFixture.producer(cluster, Map.of(ProducerConfig.LINGER_MS_CONFIG, HOUR_MS))) {
             Future<RecordMetadata> future = producer.send(new ProducerRecord<>(TOPIC, "one"));
             assertFalse(future.isDone());
             producer.flush();

@@ -209,8 +209,11 @@ class ProducerOrderTest {
     @Test
     void delayedBatchIsFenced() throws Exception {
         TestClock clock = new TestClock();
-        Map<String, Object> options =
-                Map.of(ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG, SKIPPED_MS, ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG, SKIPPED_MS);
+        Map<String, Object> options = Map.of(
+                ProducerConfig.DELIVERY_TIMEOUT_MS_CONFIG,
+                SKIPPED_MS,
+                ProducerConfig.REQUEST_TIMEOUT_MS_CONFIG,
+                SKIPPED_MS);
         try (FakeCluster cluster = ProducerFixture.cluster(1, 2);
                 BalsaProducer<String, String> producer = ProducerFixture.producer(cluster, options, clock)) {
             ProducerFixture.get(producer.send(new ProducerRecord<>(TOPIC, 0, null, "zero")));

@@ -187,7 +187,7 @@ class GrpcPeerTransportTest {
         TestBroker stranger = broker(2, 0, "another-cluster", TestBroker.PATIENT);
         TestBroker.connect(one, stranger);
         await().until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0
-                        && stranger.transport.counters().snapshot().rejectedHandshakes() > 0);
+                && stranger.transport.counters().snapshot().rejectedHandshakes() > 0);
         assertFalse(one.isConnectedTo(stranger));
         assertEquals(0, one.refused.get(), "it is not dead");
         one.send(stranger, heartbeat(1));
@@ -330,7 +330,7 @@ class GrpcPeerTransportTest {
         }
         TestBroker.connect(one, two);
         await().until(() ->
-                        new Leadership(10_000 % 7 + 1, 1).equals(two.leaderships.leadership(new RaftGroupId(groups))));
+                new Leadership(10_000 % 7 + 1, 1).equals(two.leaderships.leadership(new RaftGroupId(groups))));
         await().until(() -> {
             int claimed = 0;
             for (int id = 1; id <= groups; id++) {
@@ -347,8 +347,8 @@ class GrpcPeerTransportTest {
         two.kill();
         TestBroker again = broker(2, port, TestBroker.CLUSTER, TestBroker.PATIENT);
         again.addPeer(one);
-        await().until(() -> new Leadership(10_000 % 7 + 1, 1)
-                        .equals(again.leaderships.leadership(new RaftGroupId(groups))));
+        await().until(() ->
+                new Leadership(10_000 % 7 + 1, 1).equals(again.leaderships.leadership(new RaftGroupId(groups))));
     }
 
     @Test
