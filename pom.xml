@@ -42,6 +42,9 @@
     <!-- Servers need Java 25; the client-side modules target 17. -->
     <maven.compiler.release>25</maven.compiler.release>
     <balsa.lint>all,-processing,-serial,-classfile,-path</balsa.lint>
+    <!-- The JVM of javac usually exits too soon to benefit from the C2 compiler or a parallel garbage collector. -->
+    <balsa.javac.tier>1</balsa.javac.tier>
+    <balsa.javac.gc>Serial</balsa.javac.gc>
     <balsa.test.heap>1g</balsa.test.heap>
     <balsa.test.args></balsa.test.args>
     <!-- The number of JVMs that run the test classes of a module. -->
@@ -413,7 +416,7 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <!-- Forked, so that javac is the toolchain's and takes JVM options. It exits too soon to benefit from the C2 compiler. -->
+            <!-- Forked, so that javac is the toolchain's and takes JVM options. -->
             <fork>true</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
@@ -424,8 +427,8 @@
               <!-- A broken link would otherwise fail only the Javadoc of a release. -->
               <arg>-Xdoclint:reference</arg>
               <arg>-Xdoclint/package:dev.balsa.*,-dev.balsa.proto.*</arg>
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
-              <arg>-J-XX:+UseSerialGC</arg>
+              <arg>-J-XX:TieredStopAtLevel=${balsa.javac.tier}</arg>
+              <arg>-J-XX:+Use${balsa.javac.gc}GC</arg>
             </compilerArgs>
           </configuration>
           <executions>

@@ -151,4 +151,15 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- The analysis of this module runs long enough for C2, and no other module can be built meanwhile. -->
+    <profile>
+      <id>analysis</id>
+      <properties>
+        <balsa.javac.tier>4</balsa.javac.tier>
+        <balsa.javac.gc>Parallel</balsa.javac.gc>
+      </properties>
+    </profile>
+  </profiles>
 </project>

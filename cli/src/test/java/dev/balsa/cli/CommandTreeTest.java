@@ -20,6 +20,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 
 class CommandTreeTest {
+    /** Building the tree takes far longer than printing help, so the tests that run no command share one. */
+    private static final CommandLine SHARED_TREE = Balsa.commandLine();
+
     private record Run(int exitCode, String output, String errors) {}
 
     static Stream<String> commands() {
@@ -49,7 +52,7 @@ class CommandTreeTest {
     @ParameterizedTest
     @MethodSource("commands")
     void everyCommandHasDescription(String path) {
-        CommandLine command = Balsa.commandLine();
+        CommandLine command = SHARED_TREE;
         for (String name : path.isEmpty() ? new String[0] : path.split(" ")) {
             command = command.getSubcommands().get(name);
         }
@@ -60,7 +63,7 @@ class CommandTreeTest {
     @MethodSource("commands")
     void everyCommandSupportsHelp(String path) {
         for (String option : new String[] {"--help", "-h"}) {
-            Run run = run((path + " " + option).strip().split(" ", -1));
+            Run run = run(SHARED_TREE, (path + " " + option).strip().split(" ", -1));
             assertEquals(ExitCode.OK, run.exitCode(), run.errors());
             assertTrue(run.output().contains("Usage: " + ("balsa " + path).strip()), run.output());
         }
@@ -134,10 +137,13 @@ class CommandTreeTest {
     }
 
     private static Run run(String... arguments) {
+        return run(Balsa.commandLine(), arguments);
+    }
+
+    private static Run run(CommandLine tree, String... arguments) {
         StringWriter output = new StringWriter();
         StringWriter errors = new StringWriter();
-        int exitCode = Balsa.commandLine()
-                .setOut(new PrintWriter(output))
+        int exitCode = tree.setOut(new PrintWriter(output))
                 .setErr(new PrintWriter(errors))
                 .execute(arguments);
         return new Run(exitCode, output.toString(), errors.toString());

@@ -69,13 +69,14 @@ class ChaosCommandTest {
 
     @Test
     void everyCommandHasHelp() {
-        List<String> paths = paths(ChaosMain.commandLine(), "").toList();
+        CommandLine tree = ChaosMain.commandLine();
+        List<String> paths = paths(tree, "").toList();
         assertTrue(
                 paths.containsAll(List.of("chaos run", "chaos fault inject", "verify", "topic create")),
                 paths::toString);
         for (String path : paths) {
             out.getBuffer().setLength(0);
-            assertEquals(0, run((path + " --help").strip().split(" ", -1)), path);
+            assertEquals(0, run(tree, (path + " --help").strip().split(" ", -1)), path);
             assertTrue(out.toString().contains("Usage: " + ("balsa " + path).strip()), out::toString);
         }
     }
@@ -121,7 +122,10 @@ class ChaosCommandTest {
     }
 
     private int run(String... arguments) {
-        CommandLine command = ChaosMain.commandLine();
+        return run(ChaosMain.commandLine(), arguments);
+    }
+
+    private int run(CommandLine command, String... arguments) {
         command.setOut(new PrintWriter(out, true));
         command.setErr(new PrintWriter(out, true));
         return command.execute(arguments);
