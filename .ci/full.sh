@@ -6,7 +6,7 @@ declare -A test_packages=(
   [broker-tests]='broker'
   [kafka-tests]='kafka'
   [simulator-tests]='chaos/simulated chaos/scripted'
-  [simulator-mutants]='chaos/mutant simulation log'
+  [simulator-mutants]='chaos/mutant simulation log/mutant'
   [durability-tests]='system/durability system/group system/backup'
   [operations-tests]='system/operations'
   [harness-tests]='system/harness chaos/disk chaos/lab chaos/net'
@@ -42,7 +42,8 @@ run_tagged_tests() {
 
 # The tests of `mvn verify` again, for the sake of those that take a seed.
 part_unit-seeds() {
-  run_tests --threads 2 -Dseed=$((seed + 1))
+  local next=$((seed + 1))
+  run_tests --threads 2 -Dseed=$next -Dshare.seed=$next -Djson.seed=$next -Dbalsa.model.seed=$next
 }
 
 part_raft-seeds() {

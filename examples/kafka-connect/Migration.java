@@ -79,7 +79,7 @@ public class Migration {
         }
     }
 
-    /** Returns the chosen topics of Kafka, including any that MirrorMaker refuses to copy. */
+    /** Returns the chosen topics of Kafka, including any that MirrorMaker does not copy. */
     Set<String> topics() throws Exception {
         String list = properties.get("kafka->balsa.topics");
         Pattern pattern = Pattern.compile(list.strip().replaceAll("\\s*,\\s*", "|"));
@@ -202,7 +202,7 @@ public class Migration {
                 Map<TopicPartition, OffsetAndMetadata> starts = new HashMap<>();
                 balsa.admin.listOffsets(missing).all().get()
                         .forEach((partition, start) -> starts.put(partition, new OffsetAndMetadata(start.offset())));
-                // A group that has members on Balsa refuses the change.
+                // A group that has members on Balsa rejects the change.
                 await(balsa.admin.alterConsumerGroupOffsets(group.getKey(), starts).all(),
                         UnknownMemberIdException.class);
             }

@@ -178,7 +178,7 @@ def mirror(cluster):
         check(set(options) <= set(" ".join(described).split()), f"{topic} lacks one of {options}: {described}")
     check(comparison.finish() == ["The copy is complete. Topics compared: 3"], f"the comparison printed{comparison.tail()}")
 
-    # A record that Balsa rejects ends the command, and the comparison names it among other damage.
+    # A record that Balsa rejects ends the command, and the comparison names it among other differences.
     cluster.balsa("topic", "alter", "mirrored-prepared", "--config", "max.message.bytes=10", "--config", "retention.ms=3600000").finish()
     check(kcat(source, "-P", "-t", "mirrored-prepared", text="rejected\n").returncode == 0, "the write to Kafka failed")
     cluster.balsa("group", "reset-offsets", "unread", "--to", "latest", "--yes").finish()

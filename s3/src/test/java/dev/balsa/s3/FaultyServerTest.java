@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(180)
 class FaultyServerTest {
     private static final String SECRET = "very-secret";
-    private static final Duration PATIENT = Duration.ofSeconds(60);
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(60);
 
     private HttpServer server;
 
@@ -96,7 +96,7 @@ class FaultyServerTest {
             }
         }
         assertTrue(sent.get().available() > 0, "the body is streamed, not buffered");
-        assertTrue(sender.get().join(PATIENT));
+        assertTrue(sender.get().join(LONG_TIMEOUT));
         assertThrows(IOException.class, body.get()::readAllBytes);
     }
 
@@ -147,7 +147,7 @@ class FaultyServerTest {
     @Test
     void foreignPageIsNoEmptyListing() {
         answer(200, Map.of(), "<html></html>");
-        try (ObjectStore store = store(PATIENT)) {
+        try (ObjectStore store = store(LONG_TIMEOUT)) {
             assertFails(Kind.UNAVAILABLE, "incomplete", () -> store.list("a/", ""));
         }
     }
@@ -165,7 +165,7 @@ class FaultyServerTest {
     }
 
     private String get(long position, int length) throws IOException {
-        try (ObjectStore store = store(PATIENT)) {
+        try (ObjectStore store = store(LONG_TIMEOUT)) {
             return new String(store.get("a", position, length), StandardCharsets.UTF_8);
         }
     }

@@ -63,7 +63,7 @@ class QueueDeliveryTest {
     }
 
     @Test
-    void redriveKeepsTheLettersThatItsCallerMayNotWrite() {
+    void redriveKeepsTheDeadLettersThatItsCallerMayNotWrite() {
         createQueue("forged");
         cluster.admin().createTopic(new NewTopic("forged-dead", 1, 0));
         call(

@@ -28,7 +28,7 @@ final class Bucket {
     private final Set<String> deleted = new HashSet<>();
 
     private BiPredicate<String, String> failingCalls = (_, _) -> false;
-    private boolean expectsDamage;
+    private boolean expectsCorruption;
 
     Bucket(Coverage coverage) {
         this.coverage = coverage;
@@ -52,9 +52,9 @@ final class Bucket {
         return failingCalls.test(operation, key);
     }
 
-    /** Stops verifying new manifests, which may inherit an object that a test has damaged. */
-    void expectDamage() {
-        expectsDamage = true;
+    /** Stops verifying new manifests, which may inherit an object that a test has corrupted. */
+    void expectCorruption() {
+        expectsCorruption = true;
     }
 
     static boolean isSegment(String key) {
@@ -75,7 +75,7 @@ final class Bucket {
         putUnchecked(key, bytes);
         if (isSegment(key)) {
             coverage.count(Coverage.Event.SEGMENTS_UPLOADED);
-        } else if (key.startsWith(ObjectKeys.MANIFESTS) && !deleted.contains(key) && !expectsDamage) {
+        } else if (key.startsWith(ObjectKeys.MANIFESTS) && !deleted.contains(key) && !expectsCorruption) {
             manifests.put(key, verify(key));
         }
     }

@@ -90,7 +90,7 @@ class BackupClusterTest {
     }
 
     @Test
-    void outlastsADeletedTopicAndAFullBackupEndsInheritedDamage() {
+    void outlastsADeletedTopicAndAFullBackupEndsInheritedCorruption() {
         startCluster(1);
         cluster.via(1).createTopic("scratch", 1, 1);
         cluster.via(1).produce("scratch", 0, "x");
@@ -104,12 +104,12 @@ class BackupClusterTest {
         Backup inheriting = backups.backUp();
         assertEquals(0, problems(backups.finish(backups.create("full: true"))));
         assertEquals(1, problems(inheriting));
-        cluster.await("the warning ends", () -> !warnsOfDamage());
+        cluster.await("the warning ends", () -> !warnsOfCorruption());
         assertEquals(0, problems(backups.backUp()));
     }
 
     @Test
-    void warnsOfVerifiedDamageUntilTheNextBackupReplacesIt() {
+    void warnsOfVerifiedCorruptionUntilTheNextBackupReplacesIt() {
         startCluster(3);
         Backup first = backups.backUp();
         corruptOneChunk();
@@ -117,15 +117,15 @@ class BackupClusterTest {
         int follower = controller() % 3 + 1;
         assertEquals(1, backups.verify(follower, first).getProblemsCount());
         cluster.kill(controller());
-        cluster.await("the new controller warns", this::warnsOfDamage);
+        cluster.await("the new controller warns", this::warnsOfCorruption);
 
         assertEquals(0, problems(backups.backUp()));
-        cluster.await("the warning ends", () -> !warnsOfDamage());
+        cluster.await("the warning ends", () -> !warnsOfCorruption());
         assertTrue(backups.backUp().getUploadedBytes() < first.getUploadedBytes() / 10);
     }
 
     @Test
-    void damageToAnOlderBackupDoesNotDisplaceThatOfTheNewest() {
+    void corruptionOfAnOlderBackupDoesNotDisplaceThatOfTheNewest() {
         startCluster(1);
         cluster.via(1).createTopic("wide", 16, 1);
         Backup older = backups.backUp();
@@ -138,14 +138,14 @@ class BackupClusterTest {
         assertEquals(1, problems(newest));
         assertEquals(16 + PARTITIONS, problems(older));
         cluster.await(
-                "only one backup is remembered as damaged",
+                "only one backup is remembered as corrupt",
                 () -> cluster.broker(1).image().backups().damaged().size() <= 1);
 
-        assertTrue(warnsOfDamage());
+        assertTrue(warnsOfCorruption());
     }
 
     @Test
-    void remembersDamageWhileTheManifestIsUnreadable() {
+    void remembersCorruptionWhileTheManifestIsUnreadable() {
         startCluster(1);
         Backup backup = backups.backUp();
         corruptOneChunk();
@@ -155,13 +155,13 @@ class BackupClusterTest {
         // A change of the schedule makes the controller read the manifests.
         TextCalls.of(cluster).setOption("BROKER", "", "backup.keep", "99");
         cluster.await("no backup is readable", () -> !backups.status().hasLatest());
-        assertTrue(warnsOfDamage());
+        assertTrue(warnsOfCorruption());
 
         assertEquals(0, problems(backups.backUp()));
-        cluster.await("the warning ends", () -> !warnsOfDamage());
+        cluster.await("the warning ends", () -> !warnsOfCorruption());
     }
 
-    private boolean warnsOfDamage() {
+    private boolean warnsOfCorruption() {
         return cluster.via(cluster.running().getFirst()).health().getWarningsList().stream()
                 .anyMatch(warning -> warning.getMessage().contains("verification"));
     }

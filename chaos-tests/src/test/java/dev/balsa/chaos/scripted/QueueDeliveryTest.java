@@ -118,20 +118,20 @@ class QueueDeliveryTest {
 
     @Test
     void limitsApplyToDecompressedRecordsAndTheirHeaders() {
-        createQueue("packed", 1, Map.of("compression.type", "zstd"));
-        produce("packed", 0, record("x".repeat(20_000)).repeat(6));
+        createQueue("compressed", 1, Map.of("compression.type", "zstd"));
+        produce("compressed", 0, record("x".repeat(20_000)).repeat(6));
         for (int broker : BROKERS) {
             assertEquals(
                     2,
-                    response(receive(broker, "packed", WAIT + "max_records: 9 max_bytes: 50000"))
+                    response(receive(broker, "compressed", WAIT + "max_records: 9 max_bytes: 50000"))
                             .getDeliveriesCount());
         }
         for (int i = 0; i < 3; i++) {
-            produce("packed", 0, "records {" + "headers {} ".repeat(50_000) + "}");
+            produce("compressed", 0, "records {" + "headers {} ".repeat(50_000) + "}");
         }
-        int count = response(receive(1, "packed", WAIT + "max_records: 9")).getDeliveriesCount();
+        int count = response(receive(1, "compressed", WAIT + "max_records: 9")).getDeliveriesCount();
         assertTrue(count < 3);
-        assertEquals(1, take(1, "packed", 3 - count).getLast().getDeliveryCount());
+        assertEquals(1, take(1, "compressed", 3 - count).getLast().getDeliveryCount());
     }
 
     @Test
@@ -146,14 +146,14 @@ class QueueDeliveryTest {
                             + header("__dlq.errors.topic", "forged") + "}");
         }
         reject("jobs", take(1, "jobs", 3), 3);
-        List<Record> letters = read("jobs-dead");
+        List<Record> deadLetters = read("jobs-dead");
         assertEquals(
                 IntStream.range(0, 3)
                         .mapToObj(partition -> "own=h topic=jobs partition=" + partition
                                 + " offset=0 group=jobs delivery.count=1 message=bad")
                         .toList(),
-                letters.stream()
-                        .map(letter -> headers(letter).replace("__dlq.errors.", ""))
+                deadLetters.stream()
+                        .map(dead -> headers(dead).replace("__dlq.errors.", ""))
                         .sorted()
                         .toList());
 
@@ -190,31 +190,31 @@ class QueueDeliveryTest {
         assertEquals(
                 List.of(1_920, 5_000, 50_000),
                 read("sizes-dead").stream()
-                        .map(letter -> letter.getValue().size())
+                        .map(dead -> dead.getValue().size())
                         .sorted()
                         .toList());
     }
 
     @Test
-    void redriveSkipsForgedLettersAndKeepsThoseThatItMayNotWrite() {
+    void redriveSkipsForgedDeadLetters() {
         createQueue("forged", 1, Map.of());
         createQueue("victim", 1, Map.of());
         addDeadLetterTopic("forged", Map.of());
-        produce("forged-dead", 0, letter("forged", "forged", "0"));
+        produce("forged-dead", 0, deadLetter("forged", "forged", "0"));
 
         produce(
                 "forged-dead",
                 0,
                 RECORD
-                        + letter("forged", "no name", "0")
-                        + letter("victim", "forged", "0")
-                        + letter("forged", "forged-dead", "0")
-                        + letter("forged", "__groups", "0")
-                        + letter("forged", "forged", "-1"));
+                        + deadLetter("forged", "no name", "0")
+                        + deadLetter("victim", "forged", "0")
+                        + deadLetter("forged", "forged-dead", "0")
+                        + deadLetter("forged", "__groups", "0")
+                        + deadLetter("forged", "forged", "-1"));
         RedriveQueueResponse total = redriveAll(1, "forged", "");
         assertEquals(List.of(1, 6), List.of(total.getRedriven(), total.getSkipped()));
 
-        produce("forged-dead", 0, letter("forged", "forged", "0") + letter("forged", "victim", "0"));
+        produce("forged-dead", 0, deadLetter("forged", "forged", "0") + deadLetter("forged", "victim", "0"));
         assertEquals(1, response(redrive(1, "forged", "")).getRedriven());
         assertEquals(Set.of("INVALID_REQUEST"), calls.errors(redrive(1, "forged", "")));
         assertEquals(List.of(), read("victim"));
@@ -345,7 +345,7 @@ class QueueDeliveryTest {
         return TextFormat.escapeBytes(bytes);
     }
 
-    private static String letter(String group, String topic, String partition) {
+    private static String deadLetter(String group, String topic, String partition) {
         return "records {" + header("__dlq.errors.group", group) + header("__dlq.errors.topic", topic)
                 + header("__dlq.errors.partition", partition) + "} ";
     }

@@ -302,10 +302,10 @@ class QueueDurabilityTest {
     }
 
     private boolean hasQueueState(TieredTopic of) {
-        Future<Boolean> answer =
+        Future<Boolean> response =
                 of.replica(1).hasQueueState(cluster.elapsed().plusSeconds(5).toNanos());
-        cluster.await("the replica answers", answer::isDone);
-        return answer.resultNow();
+        cluster.await("the replica responds", response::isDone);
+        return response.resultNow();
     }
 
     private boolean reportsLoss() {

@@ -91,6 +91,20 @@ class RetentionEvidenceTest {
     }
 
     @Test
+    void singleBrokerWithoutASavedTimeTrustsItsClockAfterTheGracePeriod() {
+        start(1);
+        cluster.advance(Duration.ofSeconds(30));
+        cluster.kill(1);
+        cluster.broker(1).deleteState();
+        cluster.option("clock.jump.grace.ms", "15000").start(1);
+        cluster.await("the doubt is reported", () -> has(cluster.via(1).health().getWarningsList(), "CLOCK_JUMP", -1));
+
+        cluster.advance(Duration.ofSeconds(16));
+
+        assertEquals(List.of(), cluster.via(1).health().getWarningsList());
+    }
+
+    @Test
     void leaderThatMissedAChangeOfOptionsRemovesNothing() {
         start(3);
         int controller = cluster.via(1).health().getControllerId();

@@ -51,7 +51,7 @@ class TieringTest {
     }
 
     @Test
-    void localCopiesOutlastAnOutageAndReplaceDamagedObjects() {
+    void localCopiesOutlastAnOutageAndReplaceCorruptObjects() {
         TieredTopic topic = start(1, Map.of());
         topic.fillTo(4);
         topic.awaitUploaded(3);
@@ -73,10 +73,10 @@ class TieringTest {
     }
 
     @Test
-    void aDamagedUploadIsRepeated() throws IOException {
+    void aCorruptUploadIsRepeated() throws IOException {
         TieredTopic topic = start(1, Map.of());
         AtomicBoolean isFirst = new AtomicBoolean(true);
-        // No call fails, but the first segment is damaged just before the broker reads it back.
+        // No call fails, but the first segment is corrupted just before the broker reads it back.
         store.fail((operation, key) -> {
             if (operation.equals("get") && key.endsWith(".log") && isFirst.getAndSet(false)) {
                 store.corrupt(key, TieredTopic.RECORD_BYTES / 2);

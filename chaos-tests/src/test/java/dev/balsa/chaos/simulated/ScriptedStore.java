@@ -50,12 +50,12 @@ public final class ScriptedStore {
 
     /** Flips a bit of an object. */
     public void corrupt(String key, int position) {
-        bucket.expectDamage();
+        bucket.expectCorruption();
         bucket.objects().corrupt(key, position);
     }
 
     public void lose(String key) {
-        bucket.expectDamage();
+        bucket.expectCorruption();
         bucket.objects().lose(key);
     }
 }

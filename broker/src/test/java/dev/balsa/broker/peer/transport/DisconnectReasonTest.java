@@ -38,7 +38,7 @@ class DisconnectReasonTest {
     }
 
     private PeerStream connect(int port) {
-        RaftChannels channels = new NettyRaftChannels(TestBroker.PATIENT, loops, ChannelSecurity.PLAINTEXT);
+        RaftChannels channels = new NettyRaftChannels(TestBroker.LONG_TIMEOUTS, loops, ChannelSecurity.PLAINTEXT);
         PeerStream connection =
                 new PeerStream(channels.open(new Endpoint("127.0.0.1", port)), new PeerStream.Listener() {
                     @Override
@@ -87,7 +87,7 @@ class DisconnectReasonTest {
         try (TestBroker broker = new TestBroker(2, 0);
                 ServerSocket socket = listen()) {
             CompletableFuture<PeerHello> response = new CompletableFuture<>();
-            RaftChannels channels = new NettyRaftChannels(TestBroker.PATIENT, loops, ChannelSecurity.PLAINTEXT);
+            RaftChannels channels = new NettyRaftChannels(TestBroker.LONG_TIMEOUTS, loops, ChannelSecurity.PLAINTEXT);
             PeerStream connection = new PeerStream(
                     channels.open(new Endpoint("127.0.0.1", socket.getLocalPort())), new PeerStream.Listener() {
                         @Override

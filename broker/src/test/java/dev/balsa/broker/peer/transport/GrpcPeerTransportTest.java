@@ -39,7 +39,7 @@ class GrpcPeerTransportTest {
     }
 
     private TestBroker broker(int id) {
-        return broker(id, 0, TestBroker.CLUSTER, TestBroker.PATIENT);
+        return broker(id, 0, TestBroker.CLUSTER, TestBroker.LONG_TIMEOUTS);
     }
 
     private TestBroker broker(int id, int port, String cluster, TransportSettings settings) {
@@ -129,7 +129,7 @@ class GrpcPeerTransportTest {
         await().until(() -> one.refused.get() == refusals + 1);
         await().pollDelay(Duration.ofMillis(300)).until(() -> true);
         assertFalse(one.isConnectedTo(two));
-        TestBroker again = broker(2, port, TestBroker.CLUSTER, TestBroker.PATIENT);
+        TestBroker again = broker(2, port, TestBroker.CLUSTER, TestBroker.LONG_TIMEOUTS);
         again.addPeer(one);
         awaitConnected(one, again);
         one.send(again, heartbeat(7));
@@ -146,7 +146,7 @@ class GrpcPeerTransportTest {
         int port = two.port();
         two.kill();
         await().pollDelay(Duration.ofSeconds(2)).until(() -> true);
-        TestBroker again = broker(2, port, TestBroker.CLUSTER, TestBroker.PATIENT);
+        TestBroker again = broker(2, port, TestBroker.CLUSTER, TestBroker.LONG_TIMEOUTS);
         long startedAt = System.nanoTime();
         awaitConnected(one, again);
         long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedAt);
@@ -184,7 +184,7 @@ class GrpcPeerTransportTest {
     @Test
     void rejectsBrokersOfAnotherCluster() {
         TestBroker one = broker(1);
-        TestBroker stranger = broker(2, 0, "another-cluster", TestBroker.PATIENT);
+        TestBroker stranger = broker(2, 0, "another-cluster", TestBroker.LONG_TIMEOUTS);
         TestBroker.connect(one, stranger);
         await().until(() -> one.transport.counters().snapshot().rejectedHandshakes() > 0
                 && stranger.transport.counters().snapshot().rejectedHandshakes() > 0);
@@ -287,7 +287,7 @@ class GrpcPeerTransportTest {
 
         for (TestBroker peer : peers) {
             peer.consumeAll();
-            await().until(() -> peer.received.size() == TestBroker.PATIENT.dataRequests() + 1);
+            await().until(() -> peer.received.size() == TestBroker.LONG_TIMEOUTS.dataRequests() + 1);
         }
         leader.send(peers.getLast(), append(101, bytes), append(102, bytes));
         assertEquals(1, leader.transport.counters().snapshot().droppedQueueFull(), "sent entries are released");
@@ -298,7 +298,7 @@ class GrpcPeerTransportTest {
         peer.consumesImmediately = false;
         leader.addPeer(peer);
         awaitConnected(leader, peer);
-        for (int i = 1; i <= TestBroker.PATIENT.dataRequests(); i++) {
+        for (int i = 1; i <= TestBroker.LONG_TIMEOUTS.dataRequests(); i++) {
             int frames = i;
             leader.send(peer, append(i, 10));
             await().pollInterval(Duration.ofMillis(5)).until(() -> peer.unconsumed.size() == frames);
@@ -345,7 +345,7 @@ class GrpcPeerTransportTest {
 
         int port = two.port();
         two.kill();
-        TestBroker again = broker(2, port, TestBroker.CLUSTER, TestBroker.PATIENT);
+        TestBroker again = broker(2, port, TestBroker.CLUSTER, TestBroker.LONG_TIMEOUTS);
         again.addPeer(one);
         await().until(() ->
                 new Leadership(10_000 % 7 + 1, 1).equals(again.leaderships.leadership(new RaftGroupId(groups))));
@@ -368,11 +368,11 @@ class GrpcPeerTransportTest {
     }
 
     private static TransportSettings settings(int dataQueueBytes) {
-        return settings(dataQueueBytes, TestBroker.PATIENT.reconnectMin());
+        return settings(dataQueueBytes, TestBroker.LONG_TIMEOUTS.reconnectMin());
     }
 
     private static TransportSettings settings(int dataQueueBytes, Duration reconnectPause) {
-        TransportSettings usual = TestBroker.PATIENT;
+        TransportSettings usual = TestBroker.LONG_TIMEOUTS;
         return new TransportSettings(
                 usual.controlQueueBytes(),
                 dataQueueBytes,

@@ -34,7 +34,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
     static final String CLUSTER = "cluster-of-the-test";
 
     /** Timeouts that never expire: a slow machine loses no connection, and no failure is noticed through them. */
-    static final TransportSettings PATIENT = Copy.of(TransportSettings.DEFAULT)
+    static final TransportSettings LONG_TIMEOUTS = Copy.of(TransportSettings.DEFAULT)
             .with(TransportSettings::connectTimeout, Duration.ofHours(1))
             .with(TransportSettings::handshakeTimeout, Duration.ofHours(1))
             .with(TransportSettings::idlePingInterval, Duration.ofHours(1))
@@ -57,7 +57,7 @@ final class TestBroker implements PeerListener, AutoCloseable {
     private final Server server;
 
     TestBroker(int id, int port) {
-        this(id, port, CLUSTER, PATIENT);
+        this(id, port, CLUSTER, LONG_TIMEOUTS);
     }
 
     /** @param port 0 for any */
