@@ -176,7 +176,9 @@ class CommandLineTest {
     private void backups() {
         String id = field(json("backup create"), "backup_id");
         all("backup list", "backup status --wait", "backup verify " + id);
-        all("backup verify " + field(json("backup create --full"), "backup_id"));
+        String full = field(json("backup create --full"), "backup_id");
+        json("backup verify " + full);
+        json("backup delete " + full + " --yes");
         json("backup restore " + id + " --topic a --as c --config remote.storage.enable=true");
         assertEquals(List.of("c0", "c1", "c2"), offsets("c --from earliest --until-end"));
         assertEquals("false", field(json("backup cancel-restore"), "cancelled"));
