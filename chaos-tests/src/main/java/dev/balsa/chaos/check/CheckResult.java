@@ -1,5 +1,7 @@
 package dev.balsa.chaos.check;
 
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.HistoryHeader;
 import java.util.List;
 
@@ -8,6 +10,7 @@ import java.util.List;
  *
  * @param voidReasons reasons why the run is inconclusive; empty for a valid run
  * @param verdicts one per {@link Anomaly}, in declaration order
+ * @param allowances counts the exceptions that the checkers have accepted
  * @param steps units of work that the check took
  */
 public record CheckResult(
@@ -15,6 +18,7 @@ public record CheckResult(
         Outcome outcome,
         List<String> voidReasons,
         List<Verdict> verdicts,
+ Coverage allowances,
         RunStatistics statistics,
         List<FaultInterval> faults,
         List<Unavailability> unavailability,
@@ -30,15 +34,9 @@ public record CheckResult(
         VOID
     }
 
-    /**
-     * Returns the number of acknowledged records lost in rollbacks without a witness, provided that every such loss was
-     * reported.
-     */
+    /** Returns the number of acknowledged records that rollbacks without a witness have lost and health has reported. */
     public long reportedLosses() {
-        return verdicts.stream()
-                .filter(verdict -> verdict.anomaly() == Anomaly.UNREPORTED_LOSS)
-                .mapToLong(verdict -> verdict instanceof Verdict.Absent held ? held.checked() : 0)
-                .sum();
+        return allowances.get(Allowance.LOST_IN_ROLLBACK);
     }
 
     public List<Verdict.Found> found() {

@@ -9,6 +9,7 @@ import java.util.Map;
 
 /** Detects a partition assigned to two members in one generation or in one coordinator response. */
 final class DualOwner implements Checker {
+    private final RollbackPeriods rollbacks;
     private final Findings findings = new Findings(Anomaly.DUAL_OWNER);
     private final Map<Claim, Owner> owners = new HashMap<>();
 
@@ -16,9 +17,13 @@ final class DualOwner implements Checker {
 
     private record Owner(String member, long line) {}
 
+    DualOwner(RollbackPeriods rollbacks) {
+        this.rollbacks = rollbacks;
+    }
+
     @Override
     public void onEvent(HistoryLine line, HistoryEvent event) {
-        if (event instanceof HistoryEvent.Gained gained && gained.generation() != Response.NONE) {
+        if (event instanceof HistoryEvent.Gained gained && gained.generation() != Response.NONE && !rollbacks.isDiverged(line.number())) {
             for (String partition : gained.partitions()) {
                 findings.countCheck();
                 Claim claim = new Claim(gained.group(), gained.generation(), partition);

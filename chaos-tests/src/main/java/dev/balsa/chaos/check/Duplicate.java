@@ -1,10 +1,12 @@
 package dev.balsa.chaos.check;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -16,16 +18,13 @@ final class Duplicate implements Checker {
     private final Findings findings = new Findings(Anomaly.DUPLICATE);
     private final Set<PartitionOffset> copies = new HashSet<>();
     private final Set<PartitionOffset> committedCopies = new HashSet<>();
-    private long allowed;
+    
 
     Duplicate(HistoryIndex historyIndex) {
         this.historyIndex = historyIndex;
     }
 
-    /** Returns the number of duplicates from non-idempotent producers. */
-    long allowed() {
-        return allowed;
-    }
+    
 
     @Override
     public void onSucceeded(HistoryLine line, Operation operation, Response response) {
@@ -60,7 +59,9 @@ final class Duplicate implements Checker {
         Records records = historyIndex.records();
         findings.countCheck();
         long other = records.visibleOffset(record);
-        if (other != offset && committedCopies.add(new PartitionOffset(partition, offset))) {
+        boolean mayBeRepeated = historyIndex.rollbacks().mayHaveTorn(Objects.requireNonNull(records.transaction(record)));
+        if (other != offset && committedCopies.add(new PartitionOffset(partition, offset))
+                && !historyIndex.allowances().allows(Allowance.TORN_BY_ROLLBACK, mayBeRepeated)) {
             findings.add(
                     "value " + records.value(record) + " is committed at offsets " + other + " and " + offset + " of "
                             + partition,
@@ -82,7 +83,7 @@ final class Duplicate implements Checker {
             return;
         }
         if (!records.isIdempotent(record) && records.acks(record) != AckLevel.NONE) {
-            allowed++;
+            historyIndex.allowances().count(Allowance.DUPLICATE_WITHOUT_IDEMPOTENCE);
             return;
         }
         findings.add(

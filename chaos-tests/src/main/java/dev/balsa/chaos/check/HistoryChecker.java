@@ -1,10 +1,13 @@
 package dev.balsa.chaos.check;
 
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.History;
 import dev.balsa.chaos.history.HistoryFormatException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** Checks a history for every {@link Anomaly}. */
 public final class HistoryChecker {
@@ -18,9 +21,7 @@ public final class HistoryChecker {
      */
     public static CheckResult check(History history) throws IOException {
         HistoryIndex historyIndex = HistoryIndex.of(history);
-        Duplicate duplicate = new Duplicate(historyIndex);
-        LostLeaderWrite lostLeaderWrite = new LostLeaderWrite(historyIndex);
-        List<Checker> checkers = checkers(historyIndex, duplicate, lostLeaderWrite);
+        List<Checker> checkers = checkers(historyIndex);
         Availability availability = new Availability(historyIndex);
         Timeline timeline = new Timeline(historyIndex);
         List<Observer> observers = new ArrayList<>(checkers);
@@ -28,8 +29,10 @@ public final class HistoryChecker {
         observers.add(timeline);
         Replay.run(history, observers, historyIndex.steps());
         List<Verdict> verdicts = checkers.stream().map(Checker::verdict).toList();
+        Coverage allowances = historyIndex.allowances();
         if (!historyIndex.rollbacks().isEmpty()) {
-            verdicts = allowingFor(historyIndex.rollbacks(), history, verdicts);
+            allowances = new Coverage();
+            verdicts = allowingForRollbacks(historyIndex, history, verdicts, allowances);
         }
         List<String> voidReasons = VoidRun.reasons(historyIndex);
         return new CheckResult(
@@ -37,45 +40,40 @@ public final class HistoryChecker {
                 outcome(verdicts, voidReasons),
                 voidReasons,
                 verdicts,
-                statistics(historyIndex, duplicate, lostLeaderWrite, availability),
+                allowances,
+ statistics(historyIndex, allowances, availability),
                 availability.faults(historyIndex.endNs()),
                 availability.windows(),
                 timeline,
                 historyIndex.steps().count());
     }
 
-    /** Checks each property again on the part of the history in which it must hold despite the rollbacks. */
-    private static List<Verdict> allowingFor(UnwitnessedRollbacks rollbacks, History history, List<Verdict> strict)
-            throws IOException {
-        List<Verdict> masked = verdicts(rollbacks.masked(history));
-        List<Verdict> verdicts = new ArrayList<>(verdicts(rollbacks.before(history)));
-        for (int i = 0; i < verdicts.size(); i++) {
-            Anomaly anomaly = verdicts.get(i).anomaly();
-            if (UnwitnessedRollbacks.CHECKED_THROUGHOUT.contains(anomaly)) {
-                verdicts.set(i, strict.get(i));
-            } else if (UnwitnessedRollbacks.CHECKED_AFTERWARDS.contains(anomaly)) {
-                verdicts.set(i, masked.get(i));
-            }
+    /** Checks the history again without the outcomes that the rollbacks may have lost. */
+    private static List<Verdict> allowingForRollbacks(
+            HistoryIndex whole, History history, List<Verdict> strict, Coverage allowances) throws IOException {
+        HistoryIndex masked = HistoryIndex.of(whole.rollbacks().masked(history, allowances));
+        List<Checker> checkers = checkers(masked);
+        Replay.run(whole.rollbacks().masked(history, new Coverage()), checkers, masked.steps());
+        List<Verdict> verdicts = IntStream.range(0, checkers.size())
+                .mapToObj(i -> RollbackPeriods.CHECKED_THROUGHOUT.contains(strict.get(i).anomaly())
+                        ? strict.get(i)
+                        : checkers.get(i).verdict())
+                .toList();
+        allowances.add(masked.allowances());
+        for (Allowance loss : List.of(Allowance.LOST_IN_RECOVERY, Allowance.LOST_IN_ROLLBACK)) {
+            allowances.count(loss, whole.allowances().get(loss));
         }
-        return List.copyOf(verdicts);
-    }
-
-    private static List<Verdict> verdicts(History history) throws IOException {
-        HistoryIndex historyIndex = HistoryIndex.of(history);
-        List<Checker> checkers = checkers(historyIndex, new Duplicate(historyIndex), new LostLeaderWrite(historyIndex));
-        Replay.run(history, checkers, historyIndex.steps());
-        return checkers.stream().map(Checker::verdict).toList();
+        return verdicts;
     }
 
     /** Returns the checkers in {@link Anomaly} order. */
-    private static List<Checker> checkers(
-            HistoryIndex historyIndex, Duplicate duplicate, LostLeaderWrite lostLeaderWrite) {
+    private static List<Checker> checkers(HistoryIndex historyIndex) {
         return List.of(
                 new LostWrite(historyIndex),
                 new Unseen(historyIndex),
-                lostLeaderWrite,
+ new LostLeaderWrite(historyIndex),
                 new Unread(historyIndex),
-                duplicate,
+ new Duplicate(historyIndex),
                 new InconsistentOffsets(historyIndex),
                 new RefusedWriteSeen(historyIndex),
                 new InventedRecord(historyIndex),
@@ -92,8 +90,8 @@ public final class HistoryChecker {
                 new HighWatermarkRegress(),
                 new ReadPastHighWatermark(),
                 new StaleEndOffset(),
-                new DualOwner(),
-                new StaleCommit(),
+                new DualOwner(historyIndex.rollbacks()),
+                new StaleCommit(historyIndex.rollbacks()),
                 new OffsetRegress(historyIndex),
                 new CommittedTooFar(),
                 new TornTransaction(historyIndex),
@@ -103,11 +101,11 @@ public final class HistoryChecker {
                 new FencingViolation(historyIndex),
                 new HangingTransaction(historyIndex),
                 new WrongKey(),
-                new EarlyTombstoneRemoval(),
+                new EarlyTombstoneRemoval(historyIndex),
                 new WrongBackup(),
                 new WrongDelivery(),
                 new NonlinearRegister(historyIndex),
-                new TwoLeaders(),
+                new TwoLeaders(historyIndex.rollbacks()),
                 new FalseHealth(),
                 new UnreportedLoss(historyIndex),
                 new UnexpectedExit(historyIndex),
@@ -122,10 +120,7 @@ public final class HistoryChecker {
     }
 
     private static RunStatistics statistics(
-            HistoryIndex historyIndex,
-            Duplicate duplicate,
-            LostLeaderWrite lostLeaderWrite,
-            Availability availability) {
+            HistoryIndex historyIndex, Coverage allowances, Availability availability) {
         Records records = historyIndex.records();
         long acknowledged = 0;
         long rejected = 0;
@@ -144,8 +139,8 @@ public final class HistoryChecker {
                 historyIndex.faultCount(),
                 historyIndex.faultsByName(),
                 historyIndex.elections().count(),
-                lostLeaderWrite.allowed(),
-                duplicate.allowed(),
+                allowances.get(Allowance.LOST_WITH_LEADER),
+ allowances.get(Allowance.DUPLICATE_WITHOUT_IDEMPOTENCE),
                 historyIndex.transactions().outcomes(),
                 availability.acknowledged());
     }

@@ -1,5 +1,7 @@
 package dev.balsa.chaos.check;
 
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.History;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryEvent.FaultPhase;
@@ -36,8 +38,8 @@ final class HistoryIndex {
     private final Transactions transactions = new Transactions();
     private final Elections elections = new Elections();
     private final DataLossFaults dataLossFaults = new DataLossFaults();
-    private final UnwitnessedRollbacks rollbacks = new UnwitnessedRollbacks();
-    private final ForcedRecoveries recoveries = new ForcedRecoveries();
+    private final RollbackPeriods rollbacks = new RollbackPeriods();
+    private final Coverage allowances = new Coverage();
     private final Operations operations = new Operations();
     private final Map<Integer, Long> firstLineOfProcess = new HashMap<>();
     private final WorkloadProgress loads = new WorkloadProgress();
@@ -110,6 +112,7 @@ final class HistoryIndex {
 
     private void invoked(HistoryLine line, Operation operation) throws HistoryFormatException {
         transactions.invoked(line, operation);
+        rollbacks.onInvoked(line.number(), operation.process(), firstLineOfProcess.getOrDefault(operation.process(), 0L));
         if (operation.request() instanceof Request.Send send) {
             int partition = number(send.partition());
             Transaction transaction = transactions.find(send.transaction());
@@ -143,7 +146,7 @@ final class HistoryIndex {
         }
         lastAcknowledgedLine = line.number();
         log(send.partition()).acknowledged();
-        recoveries.acknowledged(send.partition(), sent);
+        
         for (int i = 0; i < send.values().length; i++) {
             records.acknowledged(records.ofValue(send.values()[i]), line.number(), sent, i);
         }
@@ -183,7 +186,7 @@ final class HistoryIndex {
     private void fault(HistoryLine line, HistoryEvent.Fault fault) {
         dataLossFaults.add(line.number(), fault);
         rollbacks.add(line.number(), fault);
-        recoveries.add(line.number(), fault);
+        
         if (fault.phase() == FaultPhase.BEGIN) {
             faultCount++;
             injectedFaults.add(fault.id());
@@ -203,6 +206,21 @@ final class HistoryIndex {
             }
         }
         logs.forEach(log -> log.complete(offset -> isVisible(log.recordAt(offset), offset)));
+        logs.forEach(this::countInterleavings);
+    }
+
+    /** Counts the records of a transaction that follow a record of another one in the same partition. */
+    private void countInterleavings(PartitionLog log) {
+        Set<Transaction> started = new HashSet<>();
+        Transaction previous = null;
+        for (long offset : log.offsets()) {
+            int record = log.recordAt(offset);
+            Transaction current = record == INVENTED ? null : records.transaction(record);
+            if (current != null && !current.equals(previous)) {
+                allowances.count(Allowance.INTERLEAVED_TRANSACTIONS, started.add(current) ? 0 : 1);
+                previous = current;
+            }
+        }
     }
 
     /** Whether a committed read must return this copy of the record. */
@@ -251,12 +269,13 @@ final class HistoryIndex {
         return elections;
     }
 
-    UnwitnessedRollbacks rollbacks() {
+    RollbackPeriods rollbacks() {
         return rollbacks;
     }
 
-    ForcedRecoveries recoveries() {
-        return recoveries;
+    /** Returns the counts of the exceptions that the checkers have accepted. */
+    Coverage allowances() {
+        return allowances;
     }
 
     DataLossFaults dataLossFaults() {

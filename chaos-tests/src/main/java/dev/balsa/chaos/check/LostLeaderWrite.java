@@ -1,20 +1,18 @@
 package dev.balsa.chaos.check;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.AckLevel;
 
 /** Detects an acks=1 record missing from the final read, although the leader neither changed nor lost data. */
 final class LostLeaderWrite implements Checker {
     private final HistoryIndex historyIndex;
-    private long allowed;
+    
 
     LostLeaderWrite(HistoryIndex historyIndex) {
         this.historyIndex = historyIndex;
     }
 
-    /** Returns the number of records lost in a failover or with the leader's disk, which acks=1 allows. */
-    long allowed() {
-        return allowed;
-    }
+    
 
     @Override
     public Verdict verdict() {
@@ -34,7 +32,7 @@ final class LostLeaderWrite implements Checker {
                 continue;
             }
             if (isLossAllowed(records, record, log)) {
-                allowed++;
+                historyIndex.allowances().count(Allowance.LOST_WITH_LEADER);
                 continue;
             }
             findings.add(

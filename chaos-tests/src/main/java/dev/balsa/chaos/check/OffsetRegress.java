@@ -21,8 +21,8 @@ final class OffsetRegress implements Checker {
         this.historyIndex = historyIndex;
     }
 
-    /** A lower bound on the committed offset, and the lines of the operation that established it. */
-    private record Floor(long offset, long invokedLine, long line) {}
+    /** A lower bound on the committed offset, and the line that established it. */
+    private record Floor(long offset, long line) {}
 
     private record Seen(@Nullable Floor floor, int resets) {}
 
@@ -40,14 +40,14 @@ final class OffsetRegress implements Checker {
             openResets++;
             Floor before = floor;
             if (before != null && offset < before.offset()) {
-                floor = new Floor(offset, line, line);
+                floor = new Floor(offset, line);
             }
         }
 
-        void observe(long offset, long invokedLine, long line, Seen seen) {
+        void observe(long offset, long line, Seen seen) {
             Floor before = floor;
             if (openResets == 0 && resets == seen.resets() && (before == null || offset > before.offset())) {
-                floor = new Floor(offset, invokedLine, line);
+                floor = new Floor(offset, line);
             }
         }
     }
@@ -111,8 +111,7 @@ final class OffsetRegress implements Checker {
         Floor floor = seen.floor();
         if (floor != null && state.resets == seen.resets()) {
             findings.countCheck();
-            long since = floor.invokedLine();
-            if (offset < historyIndex.recoveries().lowest(partition, floor.offset(), since, line.number())) {
+            if (offset < floor.offset()) {
                 findings.add(
                         "the committed offset of " + partition + " was at least " + floor.offset() + " and is "
                                 + (offset == Response.NONE ? "gone" : offset),
@@ -121,7 +120,7 @@ final class OffsetRegress implements Checker {
                         line.number());
             }
         }
-        state.observe(offset, operation.line(), line.number(), seen);
+        state.observe(offset, line.number(), seen);
     }
 
     @Override

@@ -48,6 +48,11 @@ final class PartitionLog {
         }
     }
 
+    /** Returns the observed offsets in ascending order. Call after {@link #complete}. */
+    long[] offsets() {
+        return sortedOffsets;
+    }
+
     int recordAt(long offset) {
         steps.add(1);
         return recordAt.getOrDefault(offset, Records.NONE);

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.check;
 
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
@@ -65,6 +66,9 @@ abstract class PollOrderChecker implements Checker {
 
     abstract void step(Step step);
 
+    /** Only one subclass counts the allowance, since all of them skip the same batches. */
+    void onUncheckedBatch(Coverage allowances) {}
+
     /** Describes the skipped records by their first offset and count. */
     final String describeSkipped(Step step) {
         PartitionLog log = historyIndex.log(step.partition());
@@ -92,7 +96,9 @@ abstract class PollOrderChecker implements Checker {
             reader.isPolling = false;
             Set<String> begun = new HashSet<>();
             for (Response.Batch batch : polled.batches()) {
-                if (batch.offsets().length > 0 && !reader.changedInPoll.contains(batch.partition())) {
+                if (batch.offsets().length > 0 && reader.changedInPoll.contains(batch.partition())) {
+                    onUncheckedBatch(historyIndex.allowances());
+                } else if (batch.offsets().length > 0) {
                     walk(line, operation, reader, batch, begun.add(batch.partition()));
                 }
             }

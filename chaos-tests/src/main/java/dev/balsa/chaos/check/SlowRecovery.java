@@ -38,7 +38,7 @@ final class SlowRecovery implements Checker {
 
     @Override
     public void onEvent(HistoryLine line, HistoryEvent event) {
-        if (event instanceof HistoryEvent.Fault fault && fault.name().equals(FaultKind.CRASH_CLIENT.text())) {
+        if (event instanceof HistoryEvent.Fault fault && FaultKind.ofText(fault.name()).filter(FaultKind::crashesClients).isPresent()) {
             possiblyAbandoned.addAll(inFlight.keySet());
         } else if (event instanceof HistoryEvent.PhaseBegan(Phase phase) && phase == Phase.HEALED) {
             healed = line;

@@ -9,6 +9,7 @@ import java.util.Map;
 
 /** Detects an accepted offset commit for a partition already assigned to another member. */
 final class StaleCommit implements Checker {
+    private final RollbackPeriods rollbacks;
     private final Findings findings = new Findings(Anomaly.STALE_COMMIT);
     private final Map<GroupPartition, Owner> owners = new HashMap<>();
     private final Map<Long, Late> late = new HashMap<>();
@@ -19,6 +20,10 @@ final class StaleCommit implements Checker {
 
     /** A commit that must be rejected. */
     private record Late(String partition, Owner owner) {}
+
+    StaleCommit(RollbackPeriods rollbacks) {
+        this.rollbacks = rollbacks;
+    }
 
     @Override
     public void onEvent(HistoryLine line, HistoryEvent event) {
@@ -52,7 +57,7 @@ final class StaleCommit implements Checker {
         }
         findings.countCheck();
         Late known = late.remove(operation.number());
-        if (known != null) {
+        if (known != null && !rollbacks.isDiverged(known.owner().line()) && !rollbacks.isDiverged(line.number())) {
             findings.add(
                     "a commit of " + commit.member() + " for " + known.partition() + " was accepted although "
                             + known.owner().member() + " already owned the partition",

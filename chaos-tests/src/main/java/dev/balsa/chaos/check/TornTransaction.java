@@ -1,5 +1,6 @@
 package dev.balsa.chaos.check;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
@@ -76,8 +77,7 @@ final class TornTransaction implements Checker {
         expected.forEach((partition, floor) -> {
             findings.countCheck();
             long offset = read.offsets().getOrDefault(partition, Response.NONE);
-            long began = floor.transaction().beginLine();
-            if (offset < historyIndex.recoveries().lowest(partition, floor.offset(), began, line.number())) {
+            if (offset < floor.offset()) {
                 report(
                         floor.transaction(),
                         "with offset " + floor.offset() + " of " + partition + ", but " + request.group() + " has "
@@ -140,7 +140,8 @@ final class TornTransaction implements Checker {
     }
 
     private void report(Transaction transaction, String what, long line, long otherLine) {
-        if (reported.add(transaction.number())) {
+        if (reported.add(transaction.number())
+ && !historyIndex.allowances().allows(Allowance.TORN_BY_ROLLBACK, historyIndex.rollbacks().mayHaveTorn(transaction))) {
             findings.add(transaction + " committed " + what, transaction.committedLine(), line, otherLine);
         }
     }

@@ -7,6 +7,7 @@ import java.util.Map;
 
 /** Detects two leaders of one partition in the same term. */
 final class TwoLeaders implements Checker {
+    private final RollbackPeriods rollbacks;
     private final Findings findings = new Findings(Anomaly.TWO_LEADERS);
     private final Map<Term, Leader> leaders = new HashMap<>();
 
@@ -14,9 +15,13 @@ final class TwoLeaders implements Checker {
 
     private record Leader(int broker, long line) {}
 
+    TwoLeaders(RollbackPeriods rollbacks) {
+        this.rollbacks = rollbacks;
+    }
+
     @Override
     public void onEvent(HistoryLine line, HistoryEvent event) {
-        if (event instanceof HistoryEvent.Elected elected) {
+        if (event instanceof HistoryEvent.Elected elected && !rollbacks.isDiverged(line.number())) {
             findings.countCheck();
             Leader leader = leaders.putIfAbsent(
                     new Term(elected.partition(), elected.term()), new Leader(elected.broker(), line.number()));

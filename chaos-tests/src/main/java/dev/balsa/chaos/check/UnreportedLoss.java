@@ -1,9 +1,9 @@
 package dev.balsa.chaos.check;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryLine;
 import java.util.HashSet;
-import java.util.OptionalLong;
 import java.util.Set;
 
 /**
@@ -21,7 +21,7 @@ final class UnreportedLoss implements Checker {
     @Override
     public void onEvent(HistoryLine line, HistoryEvent event) {
         if (event instanceof HistoryEvent.HealthChecked health && health.reportsDivergence()) {
-            historyIndex.rollbacks().overlapping(line.number(), line.number()).ifPresent(reportedRollbacks::add);
+            historyIndex.rollbacks().overlapping(line.number(), line.number()).ifPresent(period -> reportedRollbacks.add(period.firstLine()));
         }
     }
 
@@ -34,18 +34,18 @@ final class UnreportedLoss implements Checker {
             if (!log.isDrained() || !LostWrite.isAckedAsCommitted(records, record) || records.isInFinalRead(record)) {
                 continue;
             }
-            OptionalLong rollback =
-                    historyIndex.rollbacks().overlapping(records.invokedLine(record), records.completedLine(record));
-            if (rollback.isPresent()) {
-                findings.countCheck();
-                if (!reportedRollbacks.contains(rollback.getAsLong())) {
-                    findings.add(
-                            "value " + records.value(record) + " of " + log.name()
-                                    + " was lost in a rollback, and no health check reported a divergence",
-                            rollback.getAsLong(),
-                            records.completedLine(record),
-                            log.drainedLine());
-                }
+            RollbackPeriods.Period rollback = historyIndex.rollbacks().overlapping(records.invokedLine(record), records.completedLine(record)).orElse(null);
+            if (rollback == null || historyIndex.allowances().allows(Allowance.LOST_IN_RECOVERY, !rollback.isUnwitnessed())) {
+                continue;
+            }
+            findings.countCheck();
+            if (!historyIndex.allowances().allows(Allowance.LOST_IN_ROLLBACK, reportedRollbacks.contains(rollback.firstLine()))) {
+                findings.add(
+                        "value " + records.value(record) + " of " + log.name()
+                                + " was lost in a rollback, and no health check reported a divergence",
+                        rollback.firstLine(),
+                        records.completedLine(record),
+                        log.drainedLine());
             }
         }
         return findings.verdict("no record was lost in a rollback without a witness");

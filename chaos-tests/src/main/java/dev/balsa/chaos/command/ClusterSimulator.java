@@ -1,22 +1,30 @@
 package dev.balsa.chaos.command;
 
 import dev.balsa.broker.server.BrokerLogging;
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Counter;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanMinimizer;
 import dev.balsa.chaos.plan.PlanText;
+import dev.balsa.chaos.simulated.BatchSummary;
 import dev.balsa.chaos.simulated.SimulatedOptions;
 import dev.balsa.chaos.simulated.SimulatedResult;
 import dev.balsa.chaos.simulated.SimulatedRun;
-import dev.balsa.chaos.simulated.SimulatedSeeds;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Json;
+import dev.balsa.cli.Table;
 import dev.balsa.cli.Terminal;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -48,11 +56,15 @@ final class ClusterSimulator {
         BrokerLogging.disableAuditLog();
     }
 
-    /** Returns the exit code. */
-    int runSeeds(long from, int seeds, int threads) throws InterruptedException {
+    /**
+     * Returns the exit code.
+     *
+     * @param minSeedsForAllCheckers a random mix of this many seeds fails if a checker had nothing to check
+     */
+    int runSeeds(long from, int seeds, int threads, int minSeedsForAllCheckers) throws InterruptedException {
         long startedNanos = System.nanoTime();
         AtomicInteger completed = new AtomicInteger();
-        SimulatedSeeds.Summary summary = SimulatedSeeds.run(from, seeds, threads, options, result -> {
+        BatchSummary summary = BatchSummary.run(from, seeds, threads, options, result -> {
             if (verbose || !result.passed()) {
                 terminal.progress(result.toString());
             }
@@ -62,39 +74,47 @@ final class ClusterSimulator {
             }
         });
         double seconds = (System.nanoTime() - startedNanos) / 1e9;
-        terminal.line(String.format(
-                Locale.ROOT,
-                "%d seeds, %d violations, %,d records acknowledged, %,d returned, %,d faults; %.0f s simulated in %.1f s",
-                summary.seeds(),
-                summary.failed(),
-                summary.acknowledged(),
-                summary.returned(),
-                summary.faults(),
-                summary.simulatedMs() / 1e3,
-                seconds));
-        if (summary.transactions().total() > 0) {
-            terminal.line(summary.transactions().toString());
+        printCounts(summary);
+        terminal.line(String.format(Locale.ROOT, "%s; %.0f s simulated in %.1f s", summary, summary.simulatedMs() / 1e3, seconds));
+        boolean isVoid = options.drawsOthers() && seeds >= minSeedsForAllCheckers && !summary.unchecked().isEmpty();
+        if (!summary.unchecked().isEmpty()) {
+            terminal.line("nothing to check for: " + String.join(", ", summary.unchecked()));
         }
-        if (!summary.coverage().isEmpty()) {
-            terminal.line(summary.coverage().toString());
+        if (isVoid) {
+            terminal.line("The batch fails, because these checkers prove nothing. Run more seeds, or repair the workload that feeds them.");
         }
-        if (options.operatorFaults() > 0 || options.swarm()) {
-            terminal.line(summary.reportedLosses()
-                    + " acknowledged records were lost in rollbacks without a witness and reported by cluster health");
-        }
-        SimulatedResult failing = summary.firstFailure();
-        terminal.result(new SimulationReport.Totals(
-                failing == null,
-                summary.seeds(),
-                summary.failed(),
-                summary.simulatedMs(),
-                summary.faults(),
-                failing == null ? null : failing.seed()));
-        if (failing == null) {
-            return ExitCode.OK;
-        }
-        explain(failing);
-        return ExitCode.FAILED;
+        Optional<SimulatedResult> failing = summary.firstFailure();
+        boolean passed = failing.isEmpty() && !isVoid;
+        terminal.result(Json.object(
+                Json.of("checkers", summary.checkers(), "allowances", counts(summary, Allowance.values())),
+                new SimulationReport.Totals(passed, summary.seeds(), summary.failed(), summary.simulatedMs(), summary.faults(), failing.map(SimulatedResult::seed).orElse(null))));
+        failing.ifPresent(this::explain);
+        return passed ? ExitCode.OK : ExitCode.FAILED;
+    }
+
+    private void printCounts(BatchSummary summary) {
+        Table checkers = new Table("CHECKER", "CHECKS", "SEEDS");
+        summary.checkers().forEach((name, checked) -> checkers.row(name, checked.checks(), checked.seeds()));
+        print(checkers);
+        printCounts("ALLOWANCE", counts(summary, Allowance.values()));
+        printCounts("EVENT", counts(summary, Coverage.Event.values()));
+    }
+
+    private void printCounts(String heading, Map<String, Long> counts) {
+        Table table = new Table(heading, "COUNT");
+        counts.forEach((name, count) -> table.row(name, count));
+        print(table);
+    }
+
+    private void print(Table table) {
+        table.lines().forEach(terminal::line);
+        terminal.line("");
+    }
+
+    private static Map<String, Long> counts(BatchSummary summary, Counter[] counters) {
+        Map<String, Long> counts = new LinkedHashMap<>();
+        Arrays.stream(counters).forEach(counter -> counts.put(counter.text(), summary.coverage().get(counter)));
+        return counts;
     }
 
     /**

@@ -1,7 +1,8 @@
 package dev.balsa.chaos.command;
 
+import dev.balsa.chaos.plan.Feature;
+import dev.balsa.chaos.simulated.BatchSummary;
 import dev.balsa.chaos.simulated.SimulatedOptions;
-import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Json;
@@ -12,11 +13,15 @@ import dev.balsa.simulation.Simulation;
 import dev.balsa.simulation.SimulationOptions;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,7 +33,7 @@ import picocli.CommandLine.Option;
             "Runs Raft on simulated disks, networks and clocks with seeded faults, and checks "
                     + "invariants in every state.",
             "With --cluster, simulates complete brokers and clients and checks the clients' history. Each seed "
-                    + "draws its own workloads and faults, unless --load, --operator-faults or --membership is given.",
+                    + "draws its own workloads and faults. The result shows what each checker has checked.",
             "Exits with 0 if there is no violation and every seed had sufficient coverage, otherwise 1."
         },
         footer = {
@@ -37,9 +42,8 @@ import picocli.CommandLine.Option;
             "  balsa simulate --seeds 500",
             "  balsa simulate --replay 17 --nodes 5 --verbose",
             "  balsa simulate --cluster --seeds 500",
-            "  balsa simulate --cluster --operator-faults --seeds 500",
-            "  balsa simulate --cluster --load transactions --seeds 500",
-            "  balsa simulate --cluster --load idle --seeds 500",
+            "  balsa simulate --cluster --load lossy-recovery,transactions --seeds 100",
+ "  balsa simulate --cluster --load compaction,high-rate --only",
             "  balsa simulate --cluster --from 501 --seeds 100 --verbose",
             "  balsa simulate --cluster --replay 17 --history 17.jsonl"
         })
@@ -54,9 +58,9 @@ final class SimulateCommand implements Callable<Integer> {
             names = "--seeds",
             paramLabel = "N",
             defaultValue = "100",
-            description = "Number of seeds (default: ${DEFAULT-VALUE}). Without --cluster, a run of "
-                    + RunSummary.SEEDS_FOR_ALL_RARE_STATES
-                    + " or more fails unless it reaches every rare state.")
+            description = "Number of seeds (default: ${DEFAULT-VALUE}). A run of " + RunSummary.SEEDS_FOR_ALL_RARE_STATES
+                    + " or more fails unless it reaches every rare state. With --cluster, a random mix of "
+                    + BatchSummary.SEEDS_FOR_ALL_CHECKERS + " or more fails if a checker had nothing to check.")
     private int seeds;
 
     @Option(
@@ -99,23 +103,15 @@ final class SimulateCommand implements Callable<Integer> {
     private boolean wholeClusters;
 
     @Option(
-            names = "--operator-faults",
-            description =
-                    "With --cluster: also wipe disks, restore old copies, misconfigure addresses and crash during bootstrap.")
-    private boolean operatorFaults;
-
-    @Option(
-            names = "--membership",
-            description =
-                    "With --cluster: also drain, decommission and add brokers, replace controllers and rebalance.")
-    private boolean membership;
-
-    @Option(
             names = "--load",
-            paramLabel = "raw|transactions|compaction|idle|tiering|backups|queues",
-            description =
-                    "With --cluster: run one workload at a high rate: produce, fetch and groups; transactions; compacted topics; or idle partitions. With tiering, backups or queues, every seed of the random mix has that feature.")
-    private @Nullable String load;
+            split = ",",
+            paramLabel = "FEATURE",
+            completionCandidates = FeatureNames.class,
+            description = "With --cluster: the workloads and faults that every seed has: ${COMPLETION-CANDIDATES}.")
+    private List<String> load = new ArrayList<>();
+
+    @Option(names = "--only", description = "With --load: seeds draw no other features.")
+    private boolean only;
 
     @Option(
             names = "--history",
@@ -137,20 +133,8 @@ final class SimulateCommand implements Callable<Integer> {
         require(threads >= 0, "--threads must not be negative");
         require(nodes == 0 || CLUSTER_SIZES.contains(nodes), "--nodes must be 3, 5 or 7");
         require(faults == null || replayed != null, "--faults needs --replay");
-        require(wholeClusters || !operatorFaults, "--operator-faults needs --cluster");
-        require(wholeClusters || load == null, "--load needs --cluster");
-        require(
-                load == null
-                        || load.equals(LoadKind.RAW.text())
-                        || load.equals(LoadKind.TRANSACTIONS.text())
-                        || load.equals(LoadKind.COMPACTION.text())
-                        || load.equals(LoadKind.IDLE.text())
-                        || isRandomMix(),
-                "--load must be raw, transactions, compaction, idle, tiering, backups or queues, or omitted for a random mix");
-        require(!operatorFaults || !isRandomMix(), "--load " + load + " draws its own faults; omit --operator-faults");
-        require(
-                !membership || (wholeClusters && !operatorFaults && load == null),
-                "--membership needs --cluster, without --operator-faults or --load");
+        require(wholeClusters || load.isEmpty(), "--load needs --cluster");
+ require(!only || !load.isEmpty(), "--only needs --load");
         require(history == null || (wholeClusters && replayed != null), "--history needs --cluster and --replay");
         SimulationOptions options = SimulationOptions.DEFAULT.withVoters(nodes);
         return faults == null ? options : options.withOnlyFaults(ids(faults));
@@ -196,27 +180,27 @@ final class SimulateCommand implements Callable<Integer> {
 
     private int simulateClusters() throws InterruptedException {
         ClusterSimulator.silenceBrokers();
-        ClusterSimulator simulator = new ClusterSimulator(clusterOptions().withBrokers(nodes), verbose, terminal);
+        ClusterSimulator simulator = new ClusterSimulator(clusterOptions(), verbose, terminal);
         return replayed == null
-                ? simulator.runSeeds(from, seeds, parallelism())
+                ? simulator.runSeeds(from, seeds, parallelism(), BatchSummary.SEEDS_FOR_ALL_CHECKERS)
                 : simulator.replay(replayed, faults == null ? null : ids(faults), history);
     }
 
-    private boolean isRandomMix() {
-        return load != null
-                && LoadKind.ofText(load)
-                        .filter(kind -> kind.usesObjectStore() || kind == LoadKind.QUEUES)
-                        .isPresent();
+    private SimulatedOptions clusterOptions() {
+        Set<Feature> features = load.stream()
+                .map(name -> Feature.ofText(name).orElseThrow(() -> usage("--load has no feature " + name + "; choose from " + String.join(", ", new FeatureNames()))))
+                .collect(Collectors.toSet());
+        for (Feature feature : features) {
+            require(feature.appliesTo(features), "--load " + feature.text() + " also needs " + (feature == Feature.CLUSTER_RESTORE ? "backups" : "tiering or backups"));
+        }
+        return new SimulatedOptions(nodes, features, !only, null, null);
     }
 
-    private SimulatedOptions clusterOptions() {
-        if (load == null && !operatorFaults && !membership) {
-            return SimulatedOptions.SWARM;
+    static final class FeatureNames implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return Arrays.stream(Feature.values()).map(Feature::text).iterator();
         }
-        SimulatedOptions fixed = operatorFaults ? SimulatedOptions.OPERATOR_FAULTS : SimulatedOptions.DEFAULT;
-        return (isRandomMix() ? SimulatedOptions.SWARM : fixed)
-                .withMembership(membership)
-                .withLoad(load == null ? LoadKind.RAW : LoadKind.ofText(load).orElseThrow());
     }
 
     private int parallelism() {

@@ -53,6 +53,7 @@ record LabOperator(LabCluster cluster, Downtime downtime, HealthMonitor health) 
             case BACK_UP -> host.copyDisk(BACKUP);
             case RESTORE -> host.restoreDisk(BACKUP);
             case DELETE_STATE -> host.disk().delete("state");
+            case CUT_OFF, RECONNECT -> throw new IllegalArgumentException(action + " exists only in the simulator");
         }
     }
 

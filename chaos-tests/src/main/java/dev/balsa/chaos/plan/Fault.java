@@ -32,6 +32,6 @@ public record Fault(FaultKind kind, List<Integer> arguments) {
 
     /** Whether this is an operator's action, made of the steps that {@link OperatorScript} lists for its kind. */
     public boolean isScripted() {
-        return OperatorScript.KINDS.contains(kind);
+        return OperatorScript.KINDS.contains(kind) || kind == FaultKind.WIPE_WHILE_LAGGING;
     }
 }

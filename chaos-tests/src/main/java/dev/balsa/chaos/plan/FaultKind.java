@@ -69,6 +69,8 @@ public enum FaultKind {
     METADATA_CUT(Scope.SIMULATED),
     /** Cuts the link between the target and the active controller, or the next broker if that is the target. */
     CONTROLLER_CUT(Scope.SIMULATED),
+    /** Wipes two disks while the target lags behind them, and recovers the cluster by force. */
+    WIPE_WHILE_LAGGING(Scope.SIMULATED),
     /** Recovers a copy of the target's disk by force on another machine, then lets it reach the cluster. */
     STRAY_COPY(Scope.SIMULATED),
     /** The object store fails every call. With real processes it does so for all brokers, whatever the target. */
@@ -141,6 +143,7 @@ public enum FaultKind {
     public boolean isExclusive() {
         return scope == Scope.EXCLUSIVE
                 || this == WIPE_TWO_DISKS
+ || this == WIPE_WHILE_LAGGING
                 || this == RESTORE_WHILE_LAGGING
                 || this == RESTORE_WITHOUT_WITNESS;
     }
@@ -150,6 +153,16 @@ public enum FaultKind {
      */
     public boolean awaitsHealth() {
         return corruptsDisk() && OperatorScript.KINDS.contains(this);
+    }
+
+    /** Whether the cluster may lose what it acknowledges during the fault. */
+    public boolean rollsBack() {
+        return this == RESTORE_WITHOUT_WITNESS || this == WIPE_WHILE_LAGGING;
+    }
+
+    /** Whether operations in flight may never complete. After a rollback, the operator restarts the clients. */
+    public boolean crashesClients() {
+        return this == CRASH_CLIENT || rollsBack();
     }
 
     /** Whether the target may lose fsynced data. */

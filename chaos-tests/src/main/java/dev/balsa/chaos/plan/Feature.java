@@ -1,11 +1,11 @@
 package dev.balsa.chaos.plan;
 
 import dev.balsa.simulation.engine.Randomness;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 
 /** A workload or a family of faults that a seed of the cluster simulator may draw. */
@@ -35,16 +35,21 @@ public enum Feature {
     METADATA_CUTS(0.45),
     DELAYS(0.3),
     OPERATOR_FAULTS(0.25),
-    FORCED_RECOVERY(0.2),
-    UNWITNESSED_ROLLBACK(0.15),
-    STRAY_COPY(0.2),
+    /** The survivor has every committed entry. */
+    FORCED_RECOVERY(0.08),
+    /** The survivor lags by up to 3 s. */
+    LOSSY_RECOVERY(0.2),
+    UNWITNESSED_ROLLBACK(0.1),
+    STRAY_COPY(0.15),
     TIERING(0.25),
     BACKUPS(0.2),
     /** Only with tiering or backups. */
     STORE_FAULTS(0.7),
     /** Only with backups. */
     CLUSTER_RESTORE(0.4),
-    QUEUES(0.3);
+    QUEUES(0.3),
+    /** The clients that the history lists pause for a fifth of their usual time. */
+    HIGH_RATE(0.04);
 
     private final double probability;
 
@@ -52,50 +57,35 @@ public enum Feature {
         this.probability = probability;
     }
 
-    /** Draws a subset without conflicts. Omitting features exposes bugs that they would mask. */
+    /** Draws a subset. Omitting features exposes bugs that they would mask. */
     public static Set<Feature> draw(long seed) {
         return draw(seed, Set.of());
     }
 
     /** Draws a subset that includes these features. */
     public static Set<Feature> draw(long seed, Set<Feature> required) {
-        Randomness random = Randomness.stream(seed, "features");
-        List<Feature> candidates = new ArrayList<>(EnumSet.range(PRODUCE, STRAY_COPY));
-        random.shuffle(candidates);
-        // Last, so that they do not change which other features a seed draws.
-        candidates.addAll(EnumSet.range(TIERING, QUEUES));
         Set<Feature> drawn = EnumSet.noneOf(Feature.class);
         drawn.addAll(required);
-        for (Feature candidate : candidates) {
-            if (random.chance(candidate.probability)
-                    && candidate.appliesTo(drawn)
-                    && drawn.stream().noneMatch(other -> candidate.excludes(other) || other.excludes(candidate))) {
+        for (Feature candidate : values()) {
+            // A stream for each feature, so that a new one does not change which others a seed draws.
+            if (Randomness.stream(seed, "feature-" + candidate.text()).chance(candidate.probability)
+                    && candidate.appliesTo(drawn)) {
                 drawn.add(candidate);
             }
         }
         return Collections.unmodifiableSet(drawn);
     }
 
-    private boolean appliesTo(Set<Feature> drawn) {
+    public static Optional<Feature> ofText(String text) {
+        return Arrays.stream(values()).filter(feature -> feature.text().equals(text)).findFirst();
+    }
+
+    /** Whether the features that this one needs are among these. */
+    public boolean appliesTo(Set<Feature> drawn) {
         return switch (this) {
             case STORE_FAULTS -> drawn.contains(TIERING) || drawn.contains(BACKUPS);
             case CLUSTER_RESTORE -> drawn.contains(BACKUPS);
             default -> true;
-        };
-    }
-
-    private boolean excludes(Feature other) {
-        return switch (this) {
-            // Time limits hold only while a majority of the clocks is right.
-            case CLOCK_JUMPS -> other == WRONG_CLOCKS || other.deletesRecords();
-            // Membership changes must end with the preferred leaders.
-            case MOVES -> other == MEMBERSHIP;
-            // It may lose acknowledged writes and quarantine intact data, which the checkers of these do not excuse.
-            case UNWITNESSED_ROLLBACK ->
-                other.deletesRecords()
-                        || EnumSet.of(CLASSIC_GROUPS, TRANSACTIONS, COMPACTION, MEMBERSHIP, STRAY_COPY, BACKUPS, QUEUES)
-                                .contains(other);
-            default -> false;
         };
     }
 

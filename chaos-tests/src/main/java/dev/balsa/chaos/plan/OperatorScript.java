@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 
 /** The steps of one operator fault. The simulator and the process harness execute the same scripts. */
 public final class OperatorScript {
-    /** The faults that have a script. */
+    /** The faults whose scripts also run on real processes. */
     public static final List<FaultKind> KINDS = List.of(
             FaultKind.WIPE_DISK,
             FaultKind.RESTORE_OLD_DISK,
@@ -40,7 +40,10 @@ public final class OperatorScript {
         BACK_UP,
         RESTORE,
         /** Deletes the state database and keeps the logs. */
-        DELETE_STATE
+        DELETE_STATE,
+        /** Partitions the broker from the others. Only in the simulator. */
+        CUT_OFF,
+        RECONNECT
     }
 
     /** One step; each completes before the next begins. */
@@ -64,7 +67,7 @@ public final class OperatorScript {
     private OperatorScript() {}
 
     /**
-     * @param planned a fault of one of the {@link #KINDS}
+     * @param planned a {@linkplain Fault#isScripted scripted} fault
      * @param targets the resolved target; a fault that involves a second broker uses the first target and the next id
      * @param brokers number of brokers; their ids start at 1
      */
@@ -94,6 +97,7 @@ public final class OperatorScript {
                         .sleep(durationMs)
                         .then(new Recover())
                         .then(new AwaitHealth(false));
+            case WIPE_WHILE_LAGGING -> script.wipeWhileLagging(planned, targets.getFirst(), brokers);
             case RESTORE_OLD_DISK ->
                 script.rollBack(targets, durationMs).on(targets, Action.START).then(new AwaitHealth(false));
             // The restored and the lagging broker form a majority that lacks acknowledged records.
@@ -140,14 +144,27 @@ public final class OperatorScript {
         Set<Integer> affected = new TreeSet<>();
         for (Step step : steps) {
             if (step instanceof OnBroker(Action action, int broker)
-                    && action != Action.KILL
-                    && action != Action.START) {
+                    && !Set.of(Action.KILL, Action.START, Action.CUT_OFF, Action.RECONNECT).contains(action)) {
                 affected.add(broker);
             } else if (step instanceof Configure configure) {
                 affected.add(configure.broker());
             }
         }
         return List.copyOf(affected);
+    }
+
+    /** The survivor is down or cut off while the next two brokers commit. It has all that preceded the fault. */
+    private OperatorScript wipeWhileLagging(PlannedFault planned, int survivor, int brokers) {
+        List<Integer> lost = List.of(survivor % brokers + 1, (survivor + 1) % brokers + 1);
+        boolean isDown = planned.atMs() % 2 == 0;
+        return sleep(CATCH_UP_MS)
+                .on(List.of(survivor), isDown ? Action.KILL : Action.CUT_OFF)
+                .sleep(planned.durationMs())
+                .on(lost, Action.KILL, Action.WIPE, Action.START)
+                .on(List.of(survivor), isDown ? Action.START : Action.RECONNECT)
+                .sleep(CATCH_UP_MS)
+                .then(new Recover())
+                .then(new AwaitHealth(false));
     }
 
     private OperatorScript rollBack(List<Integer> brokers, long ageMs) {

@@ -8,7 +8,8 @@ import java.util.function.Supplier;
 
 /** Generates plans in which the faults of the drawn {@link Feature}s overlap a background of ordinary faults. */
 public final class SwarmPlan {
-    private static final int YEAR_SECONDS = 365 * 24 * 3_600;
+    private static final int HOUR_SECONDS = 3_600;
+    private static final int YEAR_SECONDS = 365 * 24 * HOUR_SECONDS;
     private static final List<FaultKind> SINGLE_BROKER_MISTAKES = OperatorScript.KINDS.stream()
             .filter(kind -> kind != FaultKind.WIPE_TWO_DISKS && kind != FaultKind.RESTORE_WITHOUT_WITNESS)
             .toList();
@@ -55,8 +56,10 @@ public final class SwarmPlan {
                 }
             }
             case FORCED_RECOVERY -> addDrawn(anyTimeMs(), FaultKind.WIPE_TWO_DISKS);
-            // Some properties cannot be checked after an undetectable rollback, so it comes late.
-            case UNWITNESSED_ROLLBACK -> addDrawn(durationMs * 9 / 10, FaultKind.RESTORE_WITHOUT_WITNESS);
+            case LOSSY_RECOVERY ->
+                add(anyTimeMs(), random.between(1_000, 3_000), Fault.of(FaultKind.WIPE_WHILE_LAGGING), generator.single());
+            case UNWITNESSED_ROLLBACK -> addDrawn(anyTimeMs(), FaultKind.RESTORE_WITHOUT_WITNESS);
+            case CLOCK_JUMPS -> addClockJumps();
             case STRAY_COPY ->
                 add(anyTimeMs(), random.between(2_000, 5_000), Fault.of(FaultKind.STRAY_COPY), generator.single());
             default -> {}
@@ -85,6 +88,19 @@ public final class SwarmPlan {
                     : atMs == 0 ? new Target.One(random.between(0, 99)) : generator.single();
             add(atMs, lengthMs, fault, target);
             atMs = isCorrected ? atMs + lengthMs + random.between(100, 4_000) : durationMs;
+        }
+    }
+
+    private void addClockJumps() {
+        // Log-uniform, so that the run can often wait for the time to settle.
+        int maxMs = (int) (1_000 * StrictMath.pow(HOUR_SECONDS, random.nextDouble()));
+        for (int left = random.between(1, 3); left > 0; left--) {
+            long atMs = anyTimeMs();
+            add(
+                    atMs,
+                    Math.min(random.between(2_000, 8_000), durationMs - atMs),
+                    Fault.of(FaultKind.CLOCK_JUMP, random.between(-maxMs, maxMs)),
+                    random.pick(List.of(new Target.All(), new Target.Majority(left), generator.single())));
         }
     }
 

@@ -1,7 +1,9 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.workload.ClientProcess;
-import dev.balsa.chaos.workload.Coverage;
 import dev.balsa.chaos.workload.ScriptedClient;
 import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.proto.v1.AlterTopicRequest;
@@ -10,7 +12,6 @@ import dev.balsa.proto.v1.FetchServiceGrpc;
 import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.PartitionServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
-import dev.balsa.simulation.engine.InvariantViolation;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -22,21 +23,37 @@ final class ArchiveAdmin extends ScriptedClient {
     private final dev.balsa.proto.v1.TopicPartition target;
     private long logStart;
     private boolean isFinishing;
+ private boolean isFinished;
 
     ArchiveAdmin(
             ClientProcess process,
             WorkloadContext context,
             RetentionOracle oracle,
-            Map<String, String> configs,
-            Coverage coverage) {
+            Map<String, String> configs) {
         super(process, context);
         this.oracle = oracle;
         this.configs = configs;
-        this.coverage = coverage;
+        this.coverage = context.coverage();
         this.target = dev.balsa.proto.v1.TopicPartition.newBuilder()
                 .setTopic(oracle.topic())
                 .build();
-        next();
+        if (context.rollbacks().hasBegun()) {
+            switchOn(this::repeatDeletion);
+        } else {
+            next();
+        }
+    }
+
+    /** A rollback may have lost the latest deletions, so the operator repeats them, as the recovery command says. */
+    private void repeatDeletion() {
+        ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
+        request.addPartitionsBuilder().setTarget(target).setEarliest(true);
+        ask(FetchServiceGrpc.getListOffsetsMethod(), request.build(), response -> {
+            if (response.getOffsets(0).hasOffset()) {
+                coverage.allows(Allowance.RETURNED_RECORDS, response.getOffsets(0).getOffset() < oracle.deletedOffset());
+                trim(oracle.deletedOffset());
+            }
+        });
     }
 
     /** Stops once tiering is on. */
@@ -44,11 +61,16 @@ final class ArchiveAdmin extends ScriptedClient {
         isFinishing = true;
     }
 
-    private void next() {
+    boolean isFinished() {
+ return isFinished;
+ }
+
+ private void next() {
         pause(random.between(1, 2_000), () -> {
             int choice = random.between(0, 9);
             if (isFinishing) {
-                rest();
+ isFinished = true;
+ rest();
             } else if (choice < 2) {
                 trim(random.between(0, oracle.endOffset()));
             } else if (choice == 2) {
@@ -85,8 +107,8 @@ final class ArchiveAdmin extends ScriptedClient {
         ask(FetchServiceGrpc.getListOffsetsMethod(), request.build(), response -> {
             if (response.getOffsets(0).hasOffset()) {
                 long found = response.getOffsets(0).getOffset();
-                if (found >= 0 && found < logStart) {
-                    throw new InvariantViolation("retention", "A lookup by time found the deleted offset " + found);
+                if (found >= 0 && found < logStart && !coverage.allows(Allowance.RETURNED_RECORDS, context.rollbacks().isActive())) {
+ throw Invariant.RETENTION.violation( "A lookup by time found the deleted offset " + found);
                 }
                 oracle.onRead(0, found < 0 ? endOffset : found, Map.of());
                 next();
@@ -95,16 +117,19 @@ final class ArchiveAdmin extends ScriptedClient {
     }
 
     private void switchOff(Map<String, String> off) {
+        alter(off, () -> pause(random.between(1, 3_000), () -> switchOn(this::next)));
+    }
+
+    private void switchOn(Runnable then) {
         Map<String, String> on = new TreeMap<>(configs);
         on.putAll(Map.of("remote.log.copy.disable", "false", "remote.log.delete.on.disable", "false"));
-        alter(
-                off,
-                () -> pause(
-                        random.between(1, 3_000),
-                        () -> alter(on, () -> {
-                            oracle.setDiscardingTieredRecords(false);
-                            next();
-                        })));
+        alter(on, () -> {
+            // A rollback may lose this change and keep the earlier one.
+            if (!context.rollbacks().isActive()) {
+                oracle.setDiscardingTieredRecords(false);
+            }
+            then.run();
+        });
     }
 
     private void alter(Map<String, String> changes, Runnable then) {

@@ -2,9 +2,9 @@ package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.objectstore.StoredObjects;
-import dev.balsa.chaos.workload.Coverage;
+import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.proto.internal.v1.StoredObject;
-import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.testing.MemoryObjectStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -77,6 +77,7 @@ final class Bucket {
             coverage.count(Coverage.Event.SEGMENTS_UPLOADED);
         } else if (key.startsWith(ObjectKeys.MANIFESTS) && !deleted.contains(key) && !expectsCorruption) {
             manifests.put(key, verify(key));
+ coverage.count(Invariant.BACKUP_OBJECTS);
         }
     }
 
@@ -98,7 +99,7 @@ final class Bucket {
                 keys.add(object.getKey());
             }
         } catch (IOException e) {
-            throw new InvariantViolation("backup-objects", manifest + " was written, but " + e.getMessage(), e);
+            throw Invariant.BACKUP_OBJECTS.violation( manifest + " was written, but " + e.getMessage(), e);
         }
         return keys;
     }
@@ -107,7 +108,7 @@ final class Bucket {
         deleted.add(key);
         manifests.remove(key);
         if (isInBackup(key)) {
-            throw new InvariantViolation("backup-objects", key + " was deleted, although a backup needs it");
+            throw Invariant.BACKUP_OBJECTS.violation( key + " was deleted, although a backup needs it");
         }
         objects.lose(key);
         coverage.count(Coverage.Event.OBJECTS_DELETED);

@@ -2,18 +2,20 @@ package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.TopicImage;
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.ScriptedClient;
 import dev.balsa.chaos.workload.WorkloadContext;
-import dev.balsa.proto.v1.AlterConfigsRequest;
-import dev.balsa.proto.v1.ConfigResourceType;
+import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.ListOffsetsRequest;
 import dev.balsa.proto.v1.ListedOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,21 +26,22 @@ final class BucketAudit extends ScriptedClient {
 
     private final Bucket bucket;
     private final List<SimulatedMachine> machines;
-    private String surplus = "";
+    private final Set<UUID> rolledBackTopics;
+ private String surplus = "";
     private boolean isDone;
 
-    BucketAudit(ClientProcess process, WorkloadContext context, Bucket bucket, List<SimulatedMachine> machines) {
-        super(process, context);
+    BucketAudit(ClientProcess process, WorkloadContext context, Bucket bucket, List<SimulatedMachine> machines, Set<UUID> rolledBackTopics) {
+ super(process, context);
         this.bucket = bucket;
         this.machines = machines;
+ this.rolledBackTopics = rolledBackTopics;
         pause(1, this::audit);
     }
 
-    /** Begins as an operator must after the metadata has lost its latest claim to the store. */
-    void takeOverFirst() {
-        var request = AlterConfigsRequest.newBuilder().setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER);
-        request.addChangesBuilder().setName("object.store.takeover").setValue("1000");
-        ask(ConfigServiceGrpc.getAlterConfigsMethod(), request.build(), _ -> audit());
+    /** Follows the warning that health gives after a rollback has lost the latest ownership epoch. */
+    private void takeOverIfAsked() {
+        ask(ClusterServiceGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance(), health -> StoreTakeover.askedFor(health, context)
+                .ifPresentOrElse(request -> ask(ConfigServiceGrpc.getAlterConfigsMethod(), request, _ -> audit()), this::audit));
     }
 
     boolean isDone() {
@@ -72,12 +75,18 @@ final class BucketAudit extends ScriptedClient {
                 bucket.objects().contents("").keySet().stream()
                         .filter(key -> !key.contains("/markers/") && !bucket.isInBackup(key))
                         .filter(key -> !isInLog(key, image, response.getOffsetsList()))
+ .filter(key -> !context.coverage().allows(Allowance.ORPHANED_OBJECTS, isOfLostTopic(key, image)))
                         .forEach(key -> problems.add("nothing needs " + key));
                 isDone = problems.isEmpty();
                 surplus = String.join(", ", problems.stream().limit(4).toList());
-                pause(500, isDone ? this::rest : this::audit);
+                pause(500, isDone ? this::rest : this::takeOverIfAsked);
             }
         });
+    }
+
+    private boolean isOfLostTopic(String key, MetadataImage image) {
+        return rolledBackTopics.stream()
+                .anyMatch(id -> key.contains(id.toString()) && image.topic(id) == null && !image.tieredTopics().contains(id));
     }
 
     private static boolean deletesLocally(Map<String, String> configs) {

@@ -95,7 +95,7 @@ final class ClassicGroupClient {
 
     /** Whether the member holds an assignment of the latest generation. */
     boolean isStable() {
-        return step == Step.HEARTBEAT && generation == oracle.latestGeneration();
+        return step == Step.HEARTBEAT && generation >= oracle.latestGeneration();
     }
 
     private void act() {

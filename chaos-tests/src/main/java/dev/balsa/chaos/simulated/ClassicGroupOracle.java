@@ -1,6 +1,9 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.simulation.engine.InvariantViolation;
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.coverage.Invariant;
+import dev.balsa.chaos.workload.Rollbacks;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -13,18 +16,29 @@ import org.jspecify.annotations.Nullable;
 final class ClassicGroupOracle {
     private record Generation(String leader, Set<String> members) {}
 
-    private final Map<Long, Generation> generations = new HashMap<>();
+    private final Rollbacks rollbacks;
+ private final Coverage coverage;
+ private final Map<Long, Generation> generations = new HashMap<>();
     private final Map<Long, String> assignments = new HashMap<>();
     private long latestGeneration;
     private @Nullable String violation;
 
+    ClassicGroupOracle(Rollbacks rollbacks, Coverage coverage) {
+        this.rollbacks = rollbacks;
+        this.coverage = coverage;
+    }
+
+    /** Ignores the generations that began during a rollback, which may be used again. */
     long latestGeneration() {
         return latestGeneration;
     }
 
     /** @param members instance ids for static members, whose member ids change within a generation */
     void onJoined(long generation, String leader, Set<String> members) {
-        latestGeneration = Math.max(latestGeneration, generation);
+        if (coverage.allows(Allowance.ROLLED_BACK_OPERATION, rollbacks.isActive())) {
+ return;
+ }
+ latestGeneration = Math.max(latestGeneration, generation);
         Generation seen = new Generation(leader, members);
         Generation known = generations.computeIfAbsent(generation, _ -> seen);
         check(known.equals(seen), "generation " + generation + " is both " + known + " and " + seen);
@@ -32,7 +46,10 @@ final class ClassicGroupOracle {
 
     /** @param assignment identifies the leader's sync request from which the member's share came */
     void onSynced(long generation, String assignment) {
-        String known = assignments.computeIfAbsent(generation, _ -> assignment);
+        if (coverage.allows(Allowance.ROLLED_BACK_OPERATION, rollbacks.isActive())) {
+ return;
+ }
+ String known = assignments.computeIfAbsent(generation, _ -> assignment);
         check(
                 known.equals(assignment) && assignment.startsWith(generation + "/"),
                 "members of generation " + generation + " received the assignments '" + known + "' and '" + assignment
@@ -48,15 +65,16 @@ final class ClassicGroupOracle {
     }
 
     private void check(boolean holds, String message) {
-        if (!holds && violation == null) {
+        coverage.count(Invariant.CLASSIC_GROUP);
+ if (!holds && violation == null) {
             violation = message;
         }
     }
 
-    /** Reports the first violation. Called last, so that the other checkers see a complete run. */
+    /** Reports the first violation. Called late, so that the history has its final read. */
     void verify() {
         if (violation != null) {
-            throw new InvariantViolation("classic-group", violation);
+            throw Invariant.CLASSIC_GROUP.violation( violation);
         }
     }
 }

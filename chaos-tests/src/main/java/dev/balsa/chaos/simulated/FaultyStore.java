@@ -1,9 +1,10 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.Parameter;
-import dev.balsa.chaos.workload.Coverage;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.simulation.engine.InvariantViolation;
@@ -52,7 +53,10 @@ final class FaultyStore implements ObjectStore {
 
     /** Fails the run if the machine writes or deletes such a key. */
     void forbidChanges(Predicate<String> keys) {
-        isForeign = keys;
+        isForeign = key -> {
+ bucket.coverage().count(Invariant.FOREIGN_OBJECT);
+ return keys.test(key);
+ };
     }
 
     /** Makes these objects look deleted to the machine's reads. */
@@ -140,7 +144,7 @@ final class FaultyStore implements ObjectStore {
     private void change(String operation, String key, Runnable effect) throws ObjectStoreException {
         call(operation, key);
         if (isForeign.test(key)) {
-            failRun(new InvariantViolation("foreign-object", "A restored cluster tried to " + operation + " " + key));
+            failRun(Invariant.FOREIGN_OBJECT.violation( "A restored cluster tried to " + operation + " " + key));
         }
         boolean fails = strikes(FaultKind.STORE_ERRORS);
         if (fails && random.chance(0.6)) {

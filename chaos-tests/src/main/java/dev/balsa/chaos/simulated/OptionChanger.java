@@ -9,7 +9,7 @@ import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.util.function.IntFunction;
 
-/** Replaces the options of a topic of the {@link RetentionLoad} in each turn, without retries. */
+/** Replaces the options of a topic of the {@link RetentionWorkload} in each turn, without retries. */
 final class OptionChanger extends RawClient {
     private final RetentionOracle oracle;
     private final IntFunction<RetentionOptions> options;

@@ -1,10 +1,11 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.metadata.MetadataImage;
+import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.workload.BackupLoad;
-import dev.balsa.chaos.workload.Coverage;
 import dev.balsa.chaos.workload.RestoreCheck;
 import dev.balsa.chaos.workload.ScriptedClient;
 import dev.balsa.proto.v1.BackupJob;
@@ -14,7 +15,6 @@ import dev.balsa.proto.v1.ClusterServiceGrpc;
 import dev.balsa.proto.v1.GetBackupStatusRequest;
 import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.RestoreBackupRequest;
-import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A new cluster of another size on the same store. It restores a whole backup while its brokers and the store fail. */
 final class RestoredCluster {
-    private static final String INVARIANT = "cluster-restore";
+    private static final Invariant INVARIANT = Invariant.CLUSTER_RESTORE;
 
     private final SimulatedClientContext original;
     private final SimulatedClientContext context;
@@ -52,23 +52,18 @@ final class RestoredCluster {
         int size = random.chance(0.3) ? 1 : original.brokers().size() == 3 ? random.pick(List.of(2, 4, 4)) : 3;
         for (int id = 1; id <= size; id++) {
             SimulatedMachine machine = model.inNewCluster(id, size, (_, reason) -> {
-                throw new InvariantViolation(INVARIANT, "A broker exited: " + reason);
+                throw INVARIANT.violation( "A broker exited: " + reason);
             });
             machine.addOptions(
                     Map.of("offsets.topic.num.partitions", "3", "transaction.state.log.num.partitions", "1"));
             machine.store().forbidChanges(key -> key.contains(originalId));
             machines.add(machine);
         }
-        this.context = new SimulatedClientContext(
-                original.world(),
-                original.network(),
-                original.workload(),
-                machines.stream().map(SimulatedMachine::host).toList(),
-                1);
+        this.context = original.on(machines);
     }
 
     /** Runs the restore, checks it, and returns the restored metadata. */
-    MetadataImage restore(String backupId, @Nullable SimulatedQueues queues) {
+    MetadataImage restore(String backupId, @Nullable QueueWorkload queues) {
         machines.forEach(SimulatedMachine::start);
         waiter.until(
                 INVARIANT,
@@ -126,7 +121,7 @@ final class RestoredCluster {
                 BackupServiceGrpc.getGetBackupStatusMethod(), GetBackupStatusRequest.getDefaultInstance(), status -> {
                     BackupJob job = status.getJobsList().getLast();
                     if (job.getState() == BackupJobState.BACKUP_JOB_STATE_FAILED) {
-                        throw new InvariantViolation(INVARIANT, "The restore failed: " + job.getError());
+                        throw INVARIANT.violation( "The restore failed: " + job.getError());
                     } else if (job.getState() == BackupJobState.BACKUP_JOB_STATE_COMPLETE) {
                         isComplete = true;
                         operator.rest();

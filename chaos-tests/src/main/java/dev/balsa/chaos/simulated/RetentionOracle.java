@@ -1,11 +1,17 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.coverage.Invariant;
+import dev.balsa.chaos.workload.CompactionLoad;
+import dev.balsa.chaos.workload.Rollbacks;
 import dev.balsa.simulation.engine.InvariantViolation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /**
@@ -16,8 +22,7 @@ import java.util.function.LongSupplier;
  * still be deleted afterwards. A change without an acknowledgement counts once any broker's metadata has it.
  */
 final class RetentionOracle {
-    /** How far the time that brokers act on may be from the true time. */
-    static final long CLOCK_TOLERANCE_MS = 2_000;
+    
 
     /** Upper bounds on the stored size, including a segment header and control entries for each batch. */
     private static final long RECORD_BYTES = 230;
@@ -56,6 +61,9 @@ final class RetentionOracle {
 
     private final String topic;
     private final LongSupplier nowMs;
+    private final LongSupplier clockErrorMs;
+    private final Rollbacks rollbacks;
+    private final Coverage coverage;
     private final List<Version> versions = new ArrayList<>();
     private final List<Write> writes = new ArrayList<>();
 
@@ -69,10 +77,20 @@ final class RetentionOracle {
 
     private long deletedUntilMs = -1;
 
-    /** @param nowMs the true time */
-    RetentionOracle(String topic, LongSupplier nowMs) {
+    /**
+     * @param nowMs the true time
+     * @param clockErrorMs see {@link ClockErrors#boundMs}
+     */
+    RetentionOracle(String topic, LongSupplier nowMs, LongSupplier clockErrorMs, Rollbacks rollbacks, Coverage coverage) {
         this.topic = topic;
         this.nowMs = nowMs;
+        this.clockErrorMs = clockErrorMs;
+        this.rollbacks = rollbacks;
+        this.coverage = coverage;
+    }
+
+    static RetentionOracle of(String topic, SimulatedCluster cluster) {
+        return new RetentionOracle(topic, cluster.world()::nowMs, cluster.clocks()::boundMs, cluster.main().rollbacks(), cluster.world().coverage());
     }
 
     String topic() {
@@ -100,11 +118,19 @@ final class RetentionOracle {
 
     void onChangeAcknowledged(int version) {
         onChangeCommitted(version);
-        for (Version earlier : versions) {
+ if (coverage.allows(Allowance.ROLLED_BACK_OPERATION, rollbacks.isActive())) {
+ return;
+ }
+ for (Version earlier : versions) {
             if (earlier.committedByMs < versions.get(version).invokedMs) {
                 earlier.supersededMs = Math.min(earlier.supersededMs, nowMs.getAsLong());
             }
         }
+    }
+
+    /** Returns the offset below which an operator has asked to delete the records. */
+    long deletedOffset() {
+        return deletedOffset;
     }
 
     void onDeletionInvoked(long beforeOffset) {
@@ -127,7 +153,10 @@ final class RetentionOracle {
     }
 
     void onWriteAcknowledged(Write write, long baseOffset) {
-        write.baseOffset = baseOffset;
+        if (coverage.allows(Allowance.ROLLED_BACK_OPERATION, rollbacks.isActive())) {
+ return;
+ }
+ write.baseOffset = baseOffset;
         endOffset = Math.max(endOffset, baseOffset + write.values.length);
         for (int i = 0; i < write.values.length; i++) {
             if (present.put(baseOffset + i, write) != null) {
@@ -147,7 +176,8 @@ final class RetentionOracle {
             Write write = entry.getValue();
             Long value = values.get(offset);
             boolean isDeleted = offset < deletedOffset || write.invokedMs <= deletedUntilMs;
-            if (value == null && !isDeleted && versions.stream().noneMatch(version -> allows(version, write, offset))) {
+            coverage.count(Invariant.RETENTION);
+ if (value == null && !isDeleted && !mayBeGone(write, offset)) {
                 throw violation(
                         offset,
                         "was sent at " + write.invokedMs + " ms and is gone at " + nowMs.getAsLong()
@@ -160,13 +190,21 @@ final class RetentionOracle {
         });
     }
 
-    private boolean allows(Version version, Write write, long offset) {
+    private boolean mayBeGone(Write write, long offset) {
+        LongPredicate isDue = errorMs -> versions.stream().anyMatch(version -> allows(version, write, offset, errorMs));
+        long toleranceMs = CompactionLoad.CLOCK_TOLERANCE_MS;
+        return isDue.test(0)
+                || coverage.allows(Allowance.EXPIRY_WITHIN_TOLERANCE, isDue.test(toleranceMs))
+                || coverage.allows(Allowance.EXPIRY_BY_WRONG_MAJORITY, isDue.test(toleranceMs + clockErrorMs.getAsLong()));
+    }
+
+    private boolean allows(Version version, Write write, long offset, long errorMs) {
         long untilMs = Math.min(nowMs.getAsLong(), version.supersededMs);
         if (version.committedByMs == NEVER || write.invokedMs > untilMs) {
             return false;
         }
         RetentionOptions options = version.options;
-        long maxAgeMs = untilMs - write.invokedMs + CLOCK_TOLERANCE_MS;
+        long maxAgeMs = untilMs - write.invokedMs + errorMs;
         List<Write> later = writes.stream()
                 .filter(other -> other.invokedMs <= untilMs && (other.baseOffset < 0 || other.baseOffset > offset))
                 .toList();
@@ -190,6 +228,6 @@ final class RetentionOracle {
     }
 
     private InvariantViolation violation(long offset, String what) {
-        return new InvariantViolation("retention", "The record at offset " + offset + " of " + topic + " " + what);
+        return Invariant.RETENTION.violation( "The record at offset " + offset + " of " + topic + " " + what);
     }
 }

@@ -13,7 +13,7 @@ import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import java.util.function.Consumer;
 
-/** Writes keyed batches to a topic of the {@link RetentionLoad}, without retries. */
+/** Writes keyed batches to a topic of the {@link RetentionWorkload}, without retries. */
 final class RetentionWriter extends RawClient {
     private static final int KEYS = 5;
     private static final int MAX_BATCH = 4;

@@ -34,6 +34,7 @@ final class ServiceProbe extends RawClient {
     private final Deque<Runnable> steps = new ArrayDeque<>();
     private long sequence;
     private String lastFailure = "no response";
+ private boolean hasRetried;
 
     private ServiceProbe(ClientProcess process, WorkloadContext context) {
         super(process, context);
@@ -57,7 +58,11 @@ final class ServiceProbe extends RawClient {
         return steps.isEmpty();
     }
 
-    String lastFailure() {
+    boolean hasRetried() {
+ return hasRetried;
+ }
+
+ String lastFailure() {
         return lastFailure;
     }
 
@@ -124,7 +129,8 @@ final class ServiceProbe extends RawClient {
     /** @param error returns the error within a response, whose reason is empty if there is none */
     private <Q, S> void attempt(MethodDescriptor<Q, S> method, Q request, Function<S, PartitionError> error) {
         Consumer<String> failed = reason -> {
-            lastFailure = method.getBareMethodName() + " failed with " + reason;
+            hasRetried = true;
+ lastFailure = method.getBareMethodName() + " failed with " + reason;
             endTurn();
         };
         call(

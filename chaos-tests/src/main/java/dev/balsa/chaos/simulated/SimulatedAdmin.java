@@ -1,16 +1,18 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.chaos.workload.WorkloadContext;
 import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.ClusterServiceGrpc;
+import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.GetClusterRequest;
 import dev.balsa.proto.v1.GetClusterResponse;
 import dev.balsa.proto.v1.MaintenanceServiceGrpc;
 import dev.balsa.proto.v1.RecoverClusterRequest;
-import dev.balsa.simulation.engine.InvariantViolation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -115,7 +117,9 @@ final class SimulatedAdmin extends RawClient {
                 .toList();
         context.history()
                 .event(new HistoryEvent.HealthChecked(response.getHealthy(), !diverged.isEmpty(), oracle.atRisk()));
-        if (response.getHealthy() || reportsOnlyWrongClocks(response)) {
+        StoreTakeover.askedFor(response, context)
+                .ifPresent(request -> call(ConfigServiceGrpc.getAlterConfigsMethod(), request, _ -> {}, _ -> {}));
+        if (response.getHealthy() || context.coverage().allows(Allowance.WRONG_CLOCK_IN_HEALTH, reportsOnlyWrongClocks(response))) {
             healthListener.run();
             waiters.removeAll(waiting);
             waiting.forEach(waiter -> waiter.then().run());
@@ -151,7 +155,7 @@ final class SimulatedAdmin extends RawClient {
 
     private void failAfter(long deadlineMs, String message, Object cause) {
         if (process.nowMs() > deadlineMs) {
-            throw new InvariantViolation("liveness", message + " within " + WAIT_TIMEOUT_MS + " ms: " + cause);
+            throw Invariant.LIVENESS.violation( message + " within " + WAIT_TIMEOUT_MS + " ms: " + cause);
         }
     }
 

@@ -7,10 +7,14 @@ import java.util.List;
  * State shared by the simulated clients.
  *
  * @param brokers all broker ids
- * @param slowdown multiplier for the pauses between a client's turns
  */
 record SimulatedClientContext(
-        SimulatedWorld world, SimulatedNetwork network, WorkloadContext workload, List<Integer> brokers, int slowdown) {
+        SimulatedWorld world, SimulatedNetwork network, WorkloadContext workload, List<Integer> brokers) {
+    /** Returns the context of clients of another cluster. */
+    SimulatedClientContext on(List<SimulatedMachine> others) {
+        return new SimulatedClientContext(world, network, workload, others.stream().map(SimulatedMachine::host).toList());
+    }
+
     SimulatedClientProcess newProcess() {
         return new SimulatedClientProcess(this, workload.processes().getAndIncrement());
     }

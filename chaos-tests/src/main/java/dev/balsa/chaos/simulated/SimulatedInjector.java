@@ -1,12 +1,14 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.chaos.history.HistoryEvent.FaultPhase;
+import dev.balsa.chaos.history.HistoryRecorder;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.OperatorScript;
 import dev.balsa.chaos.plan.Parameter;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
+import dev.balsa.chaos.plan.SwarmPlan;
 import dev.balsa.chaos.plan.Target;
 import dev.balsa.simulation.engine.InvariantViolation;
 import java.util.ArrayList;
@@ -18,7 +20,7 @@ import java.util.function.Consumer;
 
 /** Executes a fault plan on simulated machines. */
 final class SimulatedInjector {
-    /** The fault kinds that a simulated cluster supports. */
+    /** The ordinary faults, which every seed may have. {@link SwarmPlan} adds those of its features. */
     static final Set<FaultKind> KINDS = Collections.unmodifiableSet(EnumSet.of(
             FaultKind.KILL,
             FaultKind.PAUSE,
@@ -33,7 +35,6 @@ final class SimulatedInjector {
             FaultKind.POWER_CUT,
             FaultKind.SLOW_SYNC,
             FaultKind.DISK_FULL,
-            FaultKind.CLOCK_JUMP,
             FaultKind.CRASH_CLIENT));
 
     private static final long POLL_US = 50_000;
@@ -43,10 +44,11 @@ final class SimulatedInjector {
     private final SimulatedClientContext context;
     private final SimulatedWorld world;
     private final SimulatedNetwork network;
-    private final SimulatedHistory history;
+    private final HistoryRecorder history;
+ private final ClockErrors clocks;
     private final List<SimulatedMachine> machines;
     private final LeaderWatcher watcher;
-    private final SimulatedWorkload workload;
+    private final Workloads workloads;
     private final SimulatedAdmin admin;
     private final SimulatedSupervisor supervisor;
     private final SimulatedOperator operator;
@@ -54,23 +56,18 @@ final class SimulatedInjector {
     private int begunFaults;
     private boolean isFinished;
 
-    SimulatedInjector(
-            SimulatedClientContext context,
-            SimulatedHistory history,
-            List<SimulatedMachine> machines,
-            LeaderWatcher watcher,
-            SimulatedWorkload workload,
-            SimulatedAdmin admin) {
-        this.context = context;
+    SimulatedInjector(SimulatedCluster cluster, LeaderWatcher watcher, Workloads workloads, SimulatedAdmin admin) {
+ this.context = cluster.context();
         this.world = context.world();
         this.network = context.network();
-        this.history = history;
-        this.machines = machines;
+        this.history = cluster.main().history();
+ this.clocks = cluster.clocks();
+ this.machines = cluster.machines();
         this.watcher = watcher;
-        this.workload = workload;
+        this.workloads = workloads;
         this.admin = admin;
         this.supervisor = new SimulatedSupervisor(world, machines);
-        this.operator = new SimulatedOperator(world, supervisor, admin);
+        this.operator = new SimulatedOperator(context, supervisor, admin);
     }
 
     /** Starts the brokers on empty disks, with the plan's bootstrap crashes. */
@@ -147,17 +144,29 @@ final class SimulatedInjector {
         List<Integer> brokers = script == null ? targets : script.affectedBrokers();
         activeFaults++;
         begunFaults++;
-        context.workload().history().event(planned.event(FaultPhase.BEGIN, brokers));
+        history.event(planned.event(FaultPhase.BEGIN, brokers));
+        FaultKind kind = planned.fault().kind();
+        if (kind.rollsBack()) {
+            context.workload().rollbacks().begin(world.nowMs());
+        }
+        if (kind == FaultKind.RESTORE_WITHOUT_WITNESS) {
+            // A returning witness quarantines its intact directory on purpose.
+            machines.forEach(SimulatedMachine::expectQuarantine);
+        }
         Runnable healed = () -> {
             activeFaults--;
             history.event(planned.event(FaultPhase.HEAL, brokers));
+            if (kind.rollsBack()) {
+                context.workload().rollbacks().end(world.nowMs());
+                workloads.all().forEach(Workload::afterRollback);
+            }
             whenHealed.run();
         };
         if (script != null) {
             operator.execute(script.steps(), healed);
             return;
         }
-        if (planned.fault().kind() == FaultKind.STRAY_COPY) {
+        if (kind == FaultKind.STRAY_COPY) {
             new StrayCopy(context, machines, machine(brokers.getFirst())).run(planned.durationMs(), healed);
             return;
         }
@@ -229,11 +238,11 @@ final class SimulatedInjector {
             case CLOCK_JUMP ->
                 forEach(
                         brokers,
-                        broker -> machine(broker).jumpWallClock(fault.get(Parameter.JUMP_MS)),
-                        broker -> machine(broker).jumpWallClock(-fault.get(Parameter.JUMP_MS)));
+                        broker -> jumpClock(broker, fault.get(Parameter.JUMP_MS)),
+ broker -> jumpClock(broker, -fault.get(Parameter.JUMP_MS)));
             case LYING_SYNC -> forEach(brokers, broker -> machine(broker).lieAboutSyncs(), _ -> {});
             case CRASH_CLIENT -> {
-                workload.crash(planned.target() instanceof Target.Client(int pick) ? pick : 0);
+                workloads.records().crash(planned.target() instanceof Target.Client(int pick) ? pick : 0);
                 yield () -> {};
             }
             case BOOTSTRAP_CRASH ->
@@ -260,7 +269,12 @@ final class SimulatedInjector {
         return () -> targets.forEach(heal);
     }
 
-    private static long errorMs(Fault wrongClock) {
+    private void jumpClock(int broker, long ms) {
+ machine(broker).jumpWallClock(ms);
+ clocks.onJump(broker);
+ }
+
+ private static long errorMs(Fault wrongClock) {
         return 1_000L * wrongClock.get(Parameter.ERROR_SECONDS);
     }
 
@@ -270,7 +284,8 @@ final class SimulatedInjector {
                 world.queue().in(REBOOT_US, stop(List.of(broker), SimulatedMachine::kill));
             }
             machine(broker).setClockError(errorMs(clock));
-        }
+ }
+ clocks.onChange();
         return clock.is(Parameter.CORRECTED)
                 ? () -> brokers.forEach(broker -> machine(broker).setClockError(0))
                 : () -> {};
@@ -329,7 +344,7 @@ final class SimulatedInjector {
     /** Returns the routes between these brokers and all other brokers and clients. */
     private List<Route> externalRoutes(List<Integer> brokers) {
         List<Integer> allHosts = new ArrayList<>(others(brokers));
-        allHosts.addAll(workload.hosts());
+        allHosts.addAll(workloads.records().hosts());
         return between(brokers, allHosts, true, true);
     }
 }

@@ -10,12 +10,14 @@ import dev.balsa.broker.server.Broker;
 import dev.balsa.broker.server.BrokerDependencies;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.server.Node;
+import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.plan.Misconfiguration;
 import dev.balsa.chaos.workload.TieredTopics;
 import dev.balsa.log.crash.CrashFs;
 import dev.balsa.log.crash.PowerCutException;
 import dev.balsa.log.store.JournaledLogStore;
 import dev.balsa.raft.RaftGroupId;
+import dev.balsa.raft.runtime.GroupDescriptor;
 import dev.balsa.raft.runtime.MultiRaftHost;
 import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.InvariantViolation;
@@ -38,6 +40,11 @@ final class SimulatedMachine {
     /** Notified when a broker exits on its own. */
     interface ExitListener {
         void onExit(SimulatedMachine machine, String reason);
+    }
+
+    /** Notified when a replica begins to act as the leader of a term. */
+    interface ElectionListener {
+        void onElected(GroupDescriptor replica, int term);
     }
 
     private record Backup(CrashFs disk, MemoryStateStore state) {}
@@ -72,10 +79,11 @@ final class SimulatedMachine {
     private CrashFs disk;
     private MemoryStateStore state = new MemoryStateStore();
     private long wallOffsetMs;
-    private boolean hasClockJumped;
+    
     private long clockErrorMs;
     private Consumer<MetadataImage> imageWatcher = _ -> {};
     private long watchedVersion = -1;
+ private ElectionListener electionListener = (_, _) -> {};
     private int syncDelayMs;
     private int starts;
 
@@ -189,6 +197,14 @@ final class SimulatedMachine {
         imageWatcher = imageWatcher.andThen(watcher);
     }
 
+    void watchElections(ElectionListener listener) {
+        ElectionListener earlier = electionListener;
+        electionListener = (replica, term) -> {
+            earlier.onElected(replica, term);
+            listener.onElected(replica, term);
+        };
+    }
+
     /** Sets the addresses for the following starts. */
     void configure(Misconfiguration mistake) {
         this.mistake = mistake;
@@ -245,9 +261,7 @@ final class SimulatedMachine {
                 .anyMatch(status -> !status.configuration().isVoter(status.self()));
     }
 
-    boolean hasAwakeReplicas() {
-        return awakeReplicas() > 0;
-    }
+    
 
     int awakeReplicas() {
         MultiRaftHost host = platform == null ? null : platform.loops();
@@ -319,7 +333,7 @@ final class SimulatedMachine {
 
     private void open(SimulatedProcess self) {
         Randomness seeds = Randomness.stream(world.seed(), "broker-" + host() + "-" + starts);
-        SimulatedPlatform runsOn = new SimulatedPlatform(world, network, self, this::openState, seeds, objectStore);
+        SimulatedPlatform runsOn = new SimulatedPlatform(world, network, self, this::openState, seeds, objectStore, electionListener);
         platform = runsOn;
         InstantSource wallClock = () -> Instant.ofEpochMilli(EPOCH_MS + world.nowMs() + wallOffsetMs + clockErrorMs);
         BrokerDependencies dependencies = new BrokerDependencies(
@@ -423,7 +437,7 @@ final class SimulatedMachine {
         // Each iteration handles a bounded number of events; the rest run at the same simulated time.
         for (int iterations = 0; loops.iterate(world.nowNanos()); iterations++) {
             if (iterations == MAX_ITERATIONS) {
-                throw new InvariantViolation("liveness", "the event loop of broker " + id + " never becomes idle");
+                throw Invariant.LIVENESS.violation( "the event loop of broker " + id + " never becomes idle");
             }
         }
         // An idle journal pass changed nothing, so it cannot have caused new writes.
@@ -548,14 +562,21 @@ final class SimulatedMachine {
 
     /** Fails the run if the node quarantined a data directory that was never rolled back. */
     void checkQuarantine() {
+ world.coverage().count(Invariant.NO_FALSE_ROLLBACK, mayBeRolledBack ? 0 : 1);
         if (!mayBeRolledBack
                 && disk.exists(QUARANTINE)
                 && !disk.list(QUARANTINE).isEmpty()) {
-            throw new InvariantViolation("no-false-rollback", "broker " + id + " quarantined an intact data directory");
+            throw Invariant.NO_FALSE_ROLLBACK.violation( "broker " + id + " quarantined an intact data directory");
         }
     }
 
-    void wipe() {
+    /** Allows a quarantine until the next {@link #wipe}. */
+ void expectQuarantine() {
+ checkQuarantine();
+ mayBeRolledBack = true;
+ }
+
+ void wipe() {
         checkQuarantine();
         mayBeRolledBack = false;
         hasJournal = false;
@@ -613,12 +634,13 @@ final class SimulatedMachine {
 
     void jumpWallClock(long ms) {
         wallOffsetMs += ms;
-        hasClockJumped = true;
+        
     }
 
-    boolean hasClockJumped() {
-        return hasClockJumped;
-    }
+    /** Returns by how much the wall clock is ahead of the true time. */
+ long clockErrorMs() {
+ return wallOffsetMs + clockErrorMs;
+ }
 
     /** Sets the lasting error of the wall clock, to which jumps add. */
     void setClockError(long ms) {

@@ -12,19 +12,22 @@ import dev.balsa.chaos.plan.OperatorScript.Step;
 import dev.balsa.simulation.engine.Randomness;
 import dev.balsa.simulation.engine.Trace;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /** Executes an {@code OperatorScript} on simulated machines. */
 final class SimulatedOperator {
     /** Probability that a wiped or restored broker also crashes while it rejoins. */
     private static final double CRASH_PROBABILITY = 0.4;
 
-    private final SimulatedWorld world;
+    private final SimulatedClientContext context;
+ private final SimulatedWorld world;
     private final SimulatedSupervisor supervisor;
     private final SimulatedAdmin admin;
     private final Randomness random;
 
-    SimulatedOperator(SimulatedWorld world, SimulatedSupervisor supervisor, SimulatedAdmin admin) {
-        this.world = world;
+    SimulatedOperator(SimulatedClientContext context, SimulatedSupervisor supervisor, SimulatedAdmin admin) {
+        this.context = context;
+ this.world = context.world();
         this.supervisor = supervisor;
         this.admin = admin;
         this.random = world.random("operator");
@@ -53,6 +56,15 @@ final class SimulatedOperator {
         }
     }
 
+    private void forEachLink(int broker, BiConsumer<Integer, Integer> action) {
+        for (int other : context.brokers()) {
+            if (other != broker) {
+                action.accept(broker, other);
+                action.accept(other, broker);
+            }
+        }
+    }
+
     private void apply(Action action, int broker) {
         SimulatedMachine machine = supervisor.machine(broker);
         switch (action) {
@@ -62,6 +74,8 @@ final class SimulatedOperator {
             case BACK_UP -> machine.backUp();
             case RESTORE -> machine.restore();
             case DELETE_STATE -> machine.deleteState();
+ case CUT_OFF -> forEachLink(broker, context.network()::cut);
+ case RECONNECT -> forEachLink(broker, context.network()::heal);
         }
         if ((action == Action.WIPE || action == Action.RESTORE) && random.chance(CRASH_PROBABILITY)) {
             supervisor.crashDuringStartup(broker, random.between(1, OperatorPlan.BOOTSTRAP_STEPS));

@@ -4,20 +4,23 @@ import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.server.BrokerNetwork;
 import dev.balsa.broker.server.BrokerPlatform;
-import dev.balsa.chaos.workload.Coverage;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.SegmentSettings;
 import dev.balsa.log.io.FileIo;
 import dev.balsa.log.io.ObjectStore;
 import dev.balsa.log.store.JournaledLogStore;
+import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.runtime.HostDependencies;
 import dev.balsa.raft.runtime.HostSettings;
 import dev.balsa.raft.runtime.MultiRaftHost;
+import dev.balsa.raft.runtime.RaftGroup;
 import dev.balsa.simulation.engine.Randomness;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
@@ -51,6 +54,7 @@ final class SimulatedPlatform implements BrokerPlatform {
     private final StateStores state;
     private final Randomness random;
     private final @Nullable FaultyStore store;
+ private final SimulatedMachine.ElectionListener elections;
     private @Nullable MultiRaftHost loops;
     private @Nullable LogDirectories logs;
 
@@ -60,8 +64,10 @@ final class SimulatedPlatform implements BrokerPlatform {
             SimulatedProcess process,
             StateStores state,
             Randomness random,
-            @Nullable FaultyStore store) {
-        this.store = store;
+            @Nullable FaultyStore store,
+ SimulatedMachine.ElectionListener elections) {
+ this.store = store;
+ this.elections = elections;
         this.world = world;
         this.network = network;
         this.process = process;
@@ -138,7 +144,7 @@ final class SimulatedPlatform implements BrokerPlatform {
     public MultiRaftHost host(HostSettings settings, HostDependencies dependencies, BrokerNetwork brokerNetwork) {
         HostDependencies filtered = new HostDependencies(
                 dependencies.store(),
-                new MetadataFilter(dependencies.transport(), network, process.host()),
+                new ElectionObserver(new MetadataFilter(dependencies.transport(), network, process.host()), this::onElected),
                 dependencies.clock(),
                 dependencies.random(),
                 dependencies.blockingIo(),
@@ -147,6 +153,13 @@ final class SimulatedPlatform implements BrokerPlatform {
         MultiRaftHost made = MultiRaftHost.stepped(settings.withLoops(1), filtered);
         loops = made;
         return made;
+    }
+
+    private void onElected(RaftGroupId id, int term) {
+        RaftGroup group = Objects.requireNonNull(loops).group(id);
+        if (group != null) {
+            elections.onElected(group.log().descriptor(), term);
+        }
     }
 
     @Override

@@ -1,9 +1,9 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.chaos.check.CheckResult;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.History;
 import dev.balsa.chaos.plan.Feature;
-import dev.balsa.chaos.workload.Coverage;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -59,7 +59,7 @@ public record SimulatedResult(
                 checkResult.statistics().recordsAcknowledged(),
                 checkResult.statistics().recordsReturned(),
                 checkResult.statistics().faultCount());
-        if (!coverage.isEmpty()) {
+        if (!coverage.toString().isEmpty()) {
             statistics += coverage + ", ";
         }
         if (copiedBytes > 0) {

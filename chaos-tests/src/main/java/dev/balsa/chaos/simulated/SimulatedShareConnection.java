@@ -37,7 +37,7 @@ final class SimulatedShareConnection implements ShareConnection {
 
     @Override
     public void close() {
-        serve(LATENCY_MS + client.random().between(1, client.random().chance(0.5) ? 2 : 3_000), api -> {
+        serve(LATENCY_MS + client.random().between(1, client.random().chance(0.5) ? 2 : MAX_CLOSE_DELAY_MS), api -> {
             last.cancel();
             api.disconnect(sessions);
         });

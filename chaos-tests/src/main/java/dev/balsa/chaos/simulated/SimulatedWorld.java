@@ -1,5 +1,6 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.simulation.engine.EventQueue;
 import dev.balsa.simulation.engine.Randomness;
 import dev.balsa.simulation.engine.Trace;
@@ -7,13 +8,13 @@ import io.grpc.Deadline;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The clock, trace and random seed shared by all parts of a run.
+ * The clock, trace, coverage and random seed shared by all parts of a run.
  *
  * @param ticker simulated time source for gRPC deadlines
  */
-record SimulatedWorld(long seed, EventQueue queue, Trace trace, Deadline.Ticker ticker) {
+record SimulatedWorld(long seed, EventQueue queue, Trace trace, Coverage coverage, Deadline.Ticker ticker) {
     static SimulatedWorld of(long seed, EventQueue queue, Trace trace) {
-        return new SimulatedWorld(seed, queue, trace, new Deadline.Ticker() {
+        return new SimulatedWorld(seed, queue, trace, new Coverage(), new Deadline.Ticker() {
             @Override
             public long nanoTime() {
                 return TimeUnit.MICROSECONDS.toNanos(queue.nowUs());

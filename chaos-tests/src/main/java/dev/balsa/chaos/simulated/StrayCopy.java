@@ -1,6 +1,6 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.simulation.engine.InvariantViolation;
+import dev.balsa.chaos.coverage.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -52,12 +52,7 @@ final class StrayCopy {
         }
         forEachLink(context.network()::cut);
         site.forEach(SimulatedMachine::start);
-        SimulatedClientContext clients = new SimulatedClientContext(
-                context.world(),
-                context.network(),
-                context.workload(),
-                site.stream().map(SimulatedMachine::host).toList(),
-                1);
+        SimulatedClientContext clients = context.on(site);
         SimulatedClientProcess process = clients.newProcess();
         SimulatedAdmin admin = new SimulatedAdmin(process, context.workload(), site);
         if (isAlone) {
@@ -82,6 +77,7 @@ final class StrayCopy {
                 contactMs,
                 () -> probe(context, "in the live cluster", () -> {
                     site.forEach(SimulatedMachine::kill);
+ context.world().coverage().count(Invariant.STRAY_COPY);
                     done.run();
                 }));
     }
@@ -100,7 +96,7 @@ final class StrayCopy {
         if (condition.getAsBoolean()) {
             then.run();
         } else if (context.world().nowMs() > deadlineMs) {
-            throw new InvariantViolation("stray-copy", "After " + TIMEOUT_MS + " ms, " + obstacle.get());
+            throw Invariant.STRAY_COPY.violation( "After " + TIMEOUT_MS + " ms, " + obstacle.get());
         } else {
             after(POLL_MS, () -> await(condition, obstacle, deadlineMs, then));
         }

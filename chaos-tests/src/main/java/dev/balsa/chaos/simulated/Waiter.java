@@ -1,12 +1,12 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.simulation.engine.InvariantViolation;
+import dev.balsa.chaos.coverage.Invariant;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Advances a simulation until a condition holds. */
 record Waiter(SimulatedWorld world) {
-    private static final long LIMIT_MS = 60_000;
+    static final long LIMIT_MS = 60_000;
     private static final long STEP_MS = 50;
 
     void advance(long ms) {
@@ -14,11 +14,19 @@ record Waiter(SimulatedWorld world) {
     }
 
     /** Fails the run as a violation of the invariant if the condition does not hold within a minute. */
-    void until(String invariant, BooleanSupplier condition, Supplier<String> obstacle) {
+    void until(Invariant invariant, BooleanSupplier condition, Supplier<String> obstacle) {
         for (long ms = 0; !condition.getAsBoolean(); ms += STEP_MS) {
             if (ms >= LIMIT_MS) {
-                throw new InvariantViolation(invariant, "After " + LIMIT_MS + " ms, " + obstacle.get());
+                throw invariant.violation("After " + LIMIT_MS + " ms, " + obstacle.get());
             }
+            advance(STEP_MS);
+        }
+        world.coverage().count(invariant);
+    }
+
+    /** Waits for a condition that has a timeout of its own. */
+    void until(BooleanSupplier condition) {
+        while (!condition.getAsBoolean()) {
             advance(STEP_MS);
         }
     }

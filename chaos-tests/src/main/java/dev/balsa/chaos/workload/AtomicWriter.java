@@ -11,12 +11,13 @@ import dev.balsa.common.record.Murmur2;
 import dev.balsa.proto.v1.CommittedWrite;
 import dev.balsa.proto.v1.OffsetCommit;
 import dev.balsa.proto.v1.PartitionWrite;
-import dev.balsa.proto.v1.TransactionOffsets;
 import dev.balsa.proto.v1.TransactionServiceGrpc;
 import dev.balsa.proto.v1.WriteTransactionRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -41,13 +42,18 @@ final class AtomicWriter extends RawClient {
         if (random.chance(0.2)) {
             new RawOffsets(this, id).fetchStable(isStable -> endTurn());
         } else {
-            write(!random.chance(MISMATCH_CHANCE));
+            TopicPartition input = random.pick(context.partitions());
+ OptionalLong position = context.inputs().next(id, input);
+ write(input, position, position.isEmpty() || !random.chance(MISMATCH_CHANCE));
             calls.deliverDelayed();
         }
     }
 
-    /** @param commit false for a request whose expected offset is wrong, which the history records as an abort */
-    private void write(boolean commit) {
+    /**
+     * @param position the offset to commit for the input, if any
+     * @param commit false for a request whose expected offset is wrong, which the history records as an abort
+     */
+    private void write(TopicPartition input, OptionalLong position, boolean commit) {
         long number = context.values().getAndIncrement();
         context.history().event(new HistoryEvent.Began(process.number(), number, id, TransactionLoad.TIMEOUT_MS));
         WriteTransactionRequest.Builder request = WriteTransactionRequest.newBuilder()
@@ -55,21 +61,22 @@ final class AtomicWriter extends RawClient {
                 .setSequence(number)
                 .setTimeoutMs(TransactionLoad.TIMEOUT_MS);
         List<PendingOperation> sends = new ArrayList<>();
-        for (TopicPartition partition : context.somePartitions(random, TransactionLoad.MAX_PARTITIONS)) {
+        List<TopicPartition> outputs = context.somePartitions(random, TransactionLoad.MAX_PARTITIONS);
+ for (TopicPartition partition : outputs) {
             long[] values = context.nextValues(random.between(1, 3));
             PartitionWrite.Builder write = RawProduce.write(partition, values);
             request.addWrites(number % 2 == 0 ? byKey(write, partition) : write);
             // Not idempotent, because an attempt that aborts leaves a copy of the records.
             sends.add(invoke(new Request.Send(partition.toString(), AckLevel.ALL, false, values, number)));
         }
-        TopicPartition input = random.pick(context.partitions());
-        OffsetCommit.Builder offset =
-                OffsetCommit.newBuilder().setTarget(RawProduce.wire(input)).setOffset(number);
-        if (!commit) {
-            offset.setExpectedOffset(IMPOSSIBLE_OFFSET);
-        }
-        request.setOffsets(TransactionOffsets.newBuilder().setGroup(id).addOffsets(offset));
-        PendingOperation offsets = invoke(new Request.SendOffsets(number, id, Map.of(input.toString(), number)));
+        Optional<PendingOperation> offsets = position.stream().boxed().findFirst().map(next -> {
+            OffsetCommit.Builder offset = request.getOffsetsBuilder().setGroup(id).addOffsetsBuilder();
+            offset.setTarget(RawProduce.wire(input)).setOffset(next);
+            if (!commit) {
+                offset.setExpectedOffset(IMPOSSIBLE_OFFSET);
+            }
+            return invoke(new Request.SendOffsets(number, id, Map.of(input.toString(), next)));
+        });
         PendingOperation end = invoke(new Request.EndTransaction(number, commit));
         calls.call(
                 TransactionServiceGrpc.getWriteTransactionMethod(),
@@ -77,14 +84,15 @@ final class AtomicWriter extends RawClient {
                 response -> {
                     for (int i = 0; i < sends.size(); i++) {
                         sends.get(i).succeeded(sent(response.getWrites(i)));
+ context.inputs().onAppended(outputs.get(i), response.getWrites(i).getLastOffset());
                     }
-                    offsets.succeeded(new Response.Done());
+                    offsets.ifPresent(operation -> operation.succeeded(new Response.Done()));
                     end.succeeded(new Response.Done());
                     endTurn();
                 },
                 failure -> {
                     sends.forEach(send -> send.unknown(failure));
-                    offsets.unknown(failure);
+                    offsets.ifPresent(operation -> operation.unknown(failure));
                     if (!commit && failure.is(ErrorReason.OFFSET_MISMATCH)) {
                         end.succeeded(new Response.Done());
                     } else {

@@ -1,5 +1,7 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.HistoryEvent;
 import java.util.List;
 import java.util.Map;
@@ -26,19 +28,22 @@ public final class BackupLoad {
 
     final Coverage coverage;
     final CutLedger ledger;
+    /** The backups that an operator has asked to delete. */
+    final Set<String> deleted = ConcurrentHashMap.newKeySet();
+
     final Map<String, KeyLedger> keyLedgers = new ConcurrentHashMap<>();
     private final WorkloadContext main;
     private final List<Source> sources = new CopyOnWriteArrayList<>();
     private final Map<String, Long> beganMs = new ConcurrentHashMap<>();
+    private final Map<String, Long> listedMs = new ConcurrentHashMap<>();
     private final Set<String> markedDamaged = ConcurrentHashMap.newKeySet();
     private final AtomicInteger racingTurns = new AtomicInteger();
 
     /** @param nowMs the clock of {@link ClientProcess#nowMs} */
-    public BackupLoad(WorkloadContext context, LongSupplier nowMs, Coverage coverage) {
-        this.coverage = coverage;
-        this.ledger = new CutLedger(context.history(), nowMs, coverage);
-        this.main = new WorkloadContext(
-                ledger, context.topic(), context.partitions(), context.group(), context.processes(), context.values());
+    public BackupLoad(WorkloadContext context, LongSupplier nowMs) {
+        this.coverage = context.coverage();
+        this.ledger = new CutLedger(context.history(), nowMs, context.rollbacks(), coverage);
+        this.main = context.withHistory(ledger);
         add(main, false);
     }
 
@@ -70,7 +75,7 @@ public final class BackupLoad {
         return List.of(
                 process -> racing(new RawTransactor(process, main, id, List.of(id))),
                 process -> racing(new AtomicWriter(process, main, id + "-atomic")),
-                process -> racing(new PositionCommitter(process, main)));
+                process -> racing(new RawCommitter(process, main)));
     }
 
     private RawClient racing(RawClient client) {
@@ -102,8 +107,25 @@ public final class BackupLoad {
         beganMs.putIfAbsent(backupId, absentMs);
     }
 
+    /** Reports a time at which a backup was complete, and returns whether this is the first report. */
+    boolean onBackupListed(String backupId, long nowMs) {
+        return listedMs.putIfAbsent(backupId, nowMs) == null;
+    }
+
+    /** Whether a backup may hold what a rollback has lost, so that it cannot be compared with the original. */
+    public boolean mayBeRolledBack(String backupId) {
+        return main.rollbacks().overlaps(beganMs(backupId), listedMs.getOrDefault(backupId, Long.MAX_VALUE));
+    }
+
     long beganMs(String backupId) {
         return beganMs.getOrDefault(backupId, Long.MIN_VALUE);
+    }
+
+    /** Records how a restore differs from its original. */
+    void reportComparison(String backupId, String subject, List<String> wrong) {
+        if (!coverage.allows(Allowance.ROLLED_BACK_OPERATION, main.rollbacks().isActive() || mayBeRolledBack(backupId))) {
+            report(backupId, subject, wrong);
+        }
     }
 
     void report(String backupId, String subject, List<String> wrong) {

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AlterConfigsRequest;
@@ -19,18 +20,16 @@ import dev.balsa.proto.v1.ObjectProblem;
 import dev.balsa.proto.v1.RestoreBackupRequest;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.VerifyBackupRequest;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
-import java.util.Set;
 import java.util.function.Consumer;
 
 /** Takes, schedules, cancels, verifies and deletes backups, and restores their topics under new names. */
 public final class BackupOperator extends ScriptedClient {
     private final BackupLoad load;
     private final SequencedSet<String> listed = new LinkedHashSet<>();
-    private final Set<String> deleted = new HashSet<>();
+    
     private List<Backup> backups = List.of();
     private long lastStatusMs = Long.MIN_VALUE;
     private int requests;
@@ -58,7 +57,7 @@ public final class BackupOperator extends ScriptedClient {
     public List<String> backupIds() {
         return backups.stream()
                 .map(Backup::getBackupId)
-                .filter(id -> !deleted.contains(id))
+                .filter(id -> !load.deleted.contains(id))
                 .toList();
     }
 
@@ -119,7 +118,8 @@ public final class BackupOperator extends ScriptedClient {
             backups = response.getBackupsList();
             hasListingProblems = response.getProblemsCount() > 0;
             for (Backup backup : backups) {
-                if (listed.add(backup.getBackupId())) {
+                listed.add(backup.getBackupId());
+ if (load.onBackupListed(backup.getBackupId(), process.nowMs())) {
                     load.coverage.count(
                             backup.getScheduled() ? Coverage.Event.SCHEDULED_BACKUPS : Coverage.Event.BACKUPS);
                 }
@@ -191,7 +191,7 @@ public final class BackupOperator extends ScriptedClient {
     }
 
     private void delete(String backupId, Runnable then) {
-        deleted.add(backupId);
+        load.deleted.add(backupId);
         ask(
                 BackupServiceGrpc.getDeleteBackupMethod(),
                 DeleteBackupRequest.newBuilder().setBackupId(backupId).build(),

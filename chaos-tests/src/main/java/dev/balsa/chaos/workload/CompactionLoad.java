@@ -16,10 +16,18 @@ public final class CompactionLoad {
     public static final Map<String, String> BROKER_OPTIONS =
             Map.of("log.retention.check.interval.ms", "500", "log.cleaner.dedupe.buffer.size", "1KiB");
 
+    /** How far the time that brokers act on may be from the true time. */
+    public static final long CLOCK_TOLERANCE_MS = 2_000;
+
     private static final List<Long> DELETE_RETENTION_MS = List.of(0L, 6_000L);
 
     /** @param context names the topic */
     record Topic(WorkloadContext context, long deleteRetentionMs, KeyLedger ledger) {
+        /** Returns the true time for which a tombstone must stay readable. */
+        long tombstoneLifetimeMs() {
+            return deleteRetentionMs - CLOCK_TOLERANCE_MS;
+        }
+
         TopicPartition partition() {
             return context.partition(0);
         }

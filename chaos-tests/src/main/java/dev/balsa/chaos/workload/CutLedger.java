@@ -1,14 +1,14 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryRecorder;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
-import dev.balsa.chaos.plan.FaultKind;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +30,16 @@ final class CutLedger implements HistoryRecorder {
     private static final class Transaction {
         private final List<Request.Send> sends = new ArrayList<>();
         private final Map<Slot, Long> offsets = new LinkedHashMap<>();
+        private final long beganMs;
         private long committedMs = NEVER;
+
+        Transaction(long beganMs) {
+            this.beganMs = beganMs;
+        }
+
+        boolean mayBeTorn(Rollbacks rollbacks) {
+            return rollbacks.overlaps(beganMs, committedMs);
+        }
 
         long countIn(Set<Long> values) {
             return values().filter(values::contains).count();
@@ -43,19 +52,15 @@ final class CutLedger implements HistoryRecorder {
 
     private final HistoryRecorder history;
     private final LongSupplier nowMs;
+    private final Rollbacks rollbacks;
     private final Coverage coverage;
     private final List<Acknowledged> records = new ArrayList<>();
     private final Map<Long, Transaction> transactions = new TreeMap<>();
     private final Map<Slot, List<Acknowledged>> commits = new LinkedHashMap<>();
     private final Set<String> groups = new TreeSet<>();
 
-    /** The groups that commit positions in the log; others commit counters. */
-    private final Set<String> consumingGroups = new HashSet<>();
-
-    /** A forced recovery lowers committed offsets to the ends of their partitions. */
-    private long recoveryMs = NEVER;
-
-    CutLedger(HistoryRecorder history, LongSupplier nowMs, Coverage coverage) {
+    CutLedger(HistoryRecorder history, LongSupplier nowMs, Rollbacks rollbacks, Coverage coverage) {
+ this.rollbacks = rollbacks;
         this.history = history;
         this.nowMs = nowMs;
         this.coverage = coverage;
@@ -72,12 +77,7 @@ final class CutLedger implements HistoryRecorder {
                 offsets.forEach(
                         (partition, offset) -> transaction(number).offsets.put(new Slot(group, partition), offset));
             }
-            case Request.Commit commit -> {
-                groups.add(commit.group());
-                if (!commit.member().isEmpty() || PositionCommitter.owns(commit.group())) {
-                    consumingGroups.add(commit.group());
-                }
-            }
+            case Request.Commit commit -> groups.add(commit.group());
             default -> {}
         }
         return history.invoked(process, request);
@@ -85,8 +85,14 @@ final class CutLedger implements HistoryRecorder {
 
     @Override
     public synchronized void succeeded(int process, long operation, Request request, Response response) {
-        long timeMs = nowMs.getAsLong();
-        switch (request) {
+        if (!rollbacks.isActive()) {
+ onAcknowledged(request, response, nowMs.getAsLong());
+ }
+ history.succeeded(process, operation, request, response);
+ }
+
+ private void onAcknowledged(Request request, Response response, long timeMs) {
+ switch (request) {
             case Request.Send send
             when response instanceof Response.Sent sent && sent.reached() == AckLevel.ALL ->
                 Arrays.stream(sent.offsets())
@@ -98,24 +104,19 @@ final class CutLedger implements HistoryRecorder {
                                         new Slot(commit.group(), partition), _ -> new ArrayList<>())
                                 .add(new Acknowledged(partition, offset, timeMs)));
             default -> {}
-        }
-        history.succeeded(process, operation, request, response);
-    }
+ }
+ }
 
     @Override
     public void event(HistoryEvent event) {
-        if (event instanceof HistoryEvent.Fault fault && fault.name().equals(FaultKind.WIPE_TWO_DISKS.text())) {
-            onForcedRecovery();
-        }
+        
         history.event(event);
     }
 
-    private synchronized void onForcedRecovery() {
-        recoveryMs = Math.min(recoveryMs, nowMs.getAsLong());
-    }
+    
 
     private Transaction transaction(long number) {
-        return transactions.computeIfAbsent(number, _ -> new Transaction());
+        return transactions.computeIfAbsent(number, _ -> new Transaction(nowMs.getAsLong()));
     }
 
     synchronized List<String> groups() {
@@ -148,7 +149,9 @@ final class CutLedger implements HistoryRecorder {
             long shown = transaction.countIn(visible);
             if (shown == transaction.values().count()) {
                 coverage.count(Coverage.Event.TRANSACTIONS_RESTORED);
-            } else if (shown > 0) {
+            } else if (coverage.allows(Allowance.TORN_BY_ROLLBACK, shown > 0 && transaction.mayBeTorn(rollbacks))) {
+ // The original may have the same parts.
+ } else if (shown > 0) {
                 wrong.add("transaction " + number + " is torn: " + shown + " of its records are committed");
             } else if (transaction.committedMs < beganMs) {
                 wrong.add("transaction " + number + " is missing, although it committed before the backup");
@@ -169,16 +172,22 @@ final class CutLedger implements HistoryRecorder {
         topic.forEach((partition, contents) -> {
             Slot slot = new Slot(group, partition);
             long lowest = highest(commits.getOrDefault(slot, List.of()), partition, beganMs);
-            long highest = consumingGroups.contains(group) ? contents.end() : Long.MAX_VALUE;
-            for (Transaction transaction : transactions.values()) {
-                Long offset = transaction.offsets.get(slot);
-                if (offset != null) {
-                    lowest = transaction.countIn(visible) > 0 ? Math.max(lowest, offset) : lowest;
-                    highest = lowest;
+            // A consumer that ran through a rollback may have committed the position of a lost record.
+            long highest = rollbacks.hasBegun() ? Long.MAX_VALUE : contents.end();
+            List<Transaction> writers = transactions.values().stream()
+                    .filter(transaction -> transaction.offsets.containsKey(slot))
+                    .toList();
+            long mayBeKept = -1;
+            for (Transaction transaction : writers) {
+                long offset = transaction.offsets.getOrDefault(slot, -1L);
+                if (transaction.mayBeTorn(rollbacks)) {
+                    mayBeKept = Math.max(mayBeKept, offset);
+                } else if (transaction.countIn(visible) > 0) {
+                    lowest = Math.max(lowest, offset);
                 }
             }
-            if (recoveryMs != NEVER) {
-                lowest = Math.min(lowest, highest(records, partition, recoveryMs) + 1);
+            if (!writers.isEmpty()) {
+                highest = Math.min(highest, Math.max(lowest, mayBeKept));
             }
             long found = offsets.getOrDefault(partition, -1L);
             if (found < lowest || found > highest) {

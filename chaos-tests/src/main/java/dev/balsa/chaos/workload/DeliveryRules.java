@@ -1,6 +1,8 @@
 package dev.balsa.chaos.workload;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.proto.v1.AcknowledgeType;
 import dev.balsa.proto.v1.Record;
 import java.util.ArrayList;
@@ -14,9 +16,14 @@ import java.util.Optional;
  * each rule compares the latest time of one event with the earliest of another.
  *
  * @param misdated the periods in which a leader may have taken over with a wrong cluster time
+ * @param sessionLosses one period for each request of a share session whose response may have been lost
  */
-record DeliveryRules(QueueSpec queue, int deliveryLimit, List<Period> misdated) {
-    record Period(long fromMs, long toMs) {}
+record DeliveryRules(QueueSpec queue, int deliveryLimit, List<Period> misdated, List<Period> sessionLosses, Coverage coverage) {
+    record Period(long fromMs, long toMs) {
+        boolean overlaps(long startMs, long endMs) {
+            return fromMs <= endMs && toMs >= startMs;
+        }
+    }
 
     private record Key(int partition, ByteString bytes) {}
 
@@ -57,7 +64,10 @@ record DeliveryRules(QueueSpec queue, int deliveryLimit, List<Period> misdated) 
             for (QueueAttempt later : attempts.subList(i + 1, attempts.size())) {
                 conflict(attempt, later).ifPresent(rule -> wrong.add(rule + ": " + later + " follows " + attempt));
             }
-            if (i > 0 && skipsCounts(attempts.get(i - 1), attempt)) {
+            if (i > 0) {
+ Optional.ofNullable(attempts.get(i - 1).allowanceToEndBy(attempt.returnedMs)).ifPresent(coverage::count);
+ }
+ if (i > 0 && skipsCounts(attempts.get(i - 1), attempt)) {
                 wrong.add("delivery count: " + attempt + " follows " + attempts.get(i - 1));
             }
         }
@@ -72,21 +82,26 @@ record DeliveryRules(QueueSpec queue, int deliveryLimit, List<Period> misdated) 
             return Optional.of("two locks");
         } else if (earlier.hasReceipt() && earlier.isConfirmed(AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE)) {
             long delayMs = earlier.decision().hasDelayMs() ? earlier.decision().getDelayMs() : QueueLoad.BACKOFF_MS;
-            if (later.returnedMs - earlier.decidedMs() < delayMs * 95 / 100
-                    && misdated.stream()
-                            .noneMatch(period ->
-                                    period.fromMs() <= later.returnedMs && period.toMs() >= earlier.decidedMs())) {
+            long waitedMs = later.returnedMs - earlier.decidedMs();
+            boolean isMisdated = misdated.stream().anyMatch(period -> period.overlaps(earlier.decidedMs(), later.returnedMs));
+            if (waitedMs < delayMs
+                    && !coverage.allows(Allowance.TIMER_TOLERANCE, waitedMs >= delayMs * 95 / 100)
+                    && !coverage.allows(Allowance.DELAY_AFTER_CLOCK_JUMP, isMisdated)) {
                 return Optional.of("short delay");
             }
         }
         return Optional.empty();
     }
 
-    /** A delivery whose response was lost keeps its lock to the end. */
+    /** A delivery whose response was lost keeps its lock to the end, unless it belongs to a share session. */
     private boolean skipsCounts(QueueAttempt earlier, QueueAttempt next) {
         int unseen = next.count() - earlier.count() - 1;
-        return unseen > 0
-                && !queue.hasLibraries()
-                && next.returnedMs < earlier.unlockedMs() + unseen * QueueAttempt.MIN_LOCK_MS;
+        long lockedMs = next.returnedMs - earlier.unlockedMs();
+        if (unseen <= 0 || lockedMs >= unseen * QueueAttempt.MIN_LOCK_MS) {
+            return false;
+        }
+        long lostSessions = sessionLosses.stream().filter(loss -> loss.overlaps(earlier.invokedMs, next.returnedMs)).count();
+        return !coverage.allows(Allowance.UNLOCKED_BY_LIBRARY, queue.hasLibraries())
+                && !coverage.allows(Allowance.ATTEMPT_LOST_WITH_SESSION, lockedMs >= (unseen - lostSessions) * QueueAttempt.MIN_LOCK_MS);
     }
 }

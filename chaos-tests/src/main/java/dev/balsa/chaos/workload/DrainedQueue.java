@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -53,25 +54,53 @@ final class DrainedQueue {
         return counts;
     }
 
-    /** @param attempts all deliveries since the queue was created */
-    List<String> violations(List<QueueAttempt> attempts) {
+    /** Returns the number of dead-letter records that repeat an earlier one. */
+    long repeatedDeadLetters() {
+        return letters.values().stream().mapToLong(copies -> copies.size() - 1).sum();
+    }
+
+    /**
+     * Checks only the records that were written after a rollback. The totals also count earlier ones.
+     *
+     * @param firstOffsets the offset of the first such record, by partition number
+     */
+    List<String> violationsOfNewRecords(List<QueueAttempt> attempts, IntToLongFunction firstOffsets) {
+        Predicate<Position> isOld = position -> position.offset() < firstOffsets.applyAsLong(position.partition());
+        records.keySet().removeIf(isOld);
+        letters.keySet().removeIf(isOld);
+        return wrongRecords(attempts.stream().filter(attempt -> !isOld.test(attempt.position())).toList());
+    }
+
+    private List<String> wrongRecords(List<QueueAttempt> attempts) {
         List<String> wrong = wrongContents(attempts);
         wrong.addAll(wrongLetters(attempts));
-        Set<Position> mayBeAccepted = positions(attempts, QueueAttempt::mayBeAccepted);
-        Set<Position> vanished = positions(attempts, _ -> true);
-        vanished.addAll(records.keySet());
-        vanished.removeAll(mayBeAccepted);
-        vanished.removeAll(letters.keySet());
-        long kept = vanished.stream().filter(records::containsKey).count();
-        boolean drops = queue.deadLetterTopic().isEmpty();
-        if (!drops) {
+        if (!queue.deadLetterTopic().isEmpty()) {
             var byRecord = QueueAttempt.byRecord(attempts);
-            vanished.stream()
+            vanished(attempts).stream()
                     .filter(records::containsKey)
                     .forEach(position ->
                             wrong.add("lost record: " + position + " is neither accepted nor dead-lettered after "
                                     + byRecord.getOrDefault(position, List.of())));
         }
+        return wrong;
+    }
+
+    /** Returns the records that are neither accepted nor dead-lettered. */
+    private Set<Position> vanished(List<QueueAttempt> attempts) {
+        Set<Position> vanished = positions(attempts, _ -> true);
+        vanished.addAll(records.keySet());
+        vanished.removeAll(positions(attempts, QueueAttempt::mayBeAccepted));
+        vanished.removeAll(letters.keySet());
+        return vanished;
+    }
+
+    /** @param attempts all deliveries since the queue was created */
+    List<String> violations(List<QueueAttempt> attempts) {
+        List<String> wrong = wrongRecords(attempts);
+        Set<Position> mayBeAccepted = positions(attempts, QueueAttempt::mayBeAccepted);
+        Set<Position> vanished = vanished(attempts);
+        long kept = vanished.stream().filter(records::containsKey).count();
+        boolean drops = queue.deadLetterTopic().isEmpty();
         long offsets = partitions.stream().mapToLong(PartitionContents::end).sum();
         long removed = offsets
                 - partitions.stream()

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.FetchConsistency;
@@ -25,6 +26,7 @@ public final class FinalKeyReader extends KeyReader {
     private final Set<Integer> compactedBrokers = new TreeSet<>();
     private final boolean awaitsCompaction;
     private boolean isDone;
+    private long readStartMs;
     private @Nullable List<KeyLedger.Read> previous;
 
     FinalKeyReader(ClientProcess process, CompactionLoad.Topic topic, boolean awaitsCompaction) {
@@ -69,7 +71,10 @@ public final class FinalKeyReader extends KeyReader {
                         .setTarget(RawProduce.wire(topic.partition()))
                         .setToBroker(next.get())
                         .build(),
-                response -> read(next.get(), response.getLeaderEpoch(), 0, new ArrayList<>()),
+                response -> {
+ readStartMs = process.nowMs();
+ read(next.get(), response.getLeaderEpoch(), 0, new ArrayList<>());
+ },
                 failure -> backOff());
     }
 
@@ -96,15 +101,16 @@ public final class FinalKeyReader extends KeyReader {
 
     private void check(int broker, List<KeyLedger.Read> all) {
         List<String> wrong = topic.ledger().wrongKeys(all);
-        // A read that overlaps two passes may see a value and miss its tombstone, but not twice in the same way.
-        boolean isStable = all.equals(previous);
+        // A read that outlasts a tombstone may see a value and miss its deletion, but not twice in the same way.
+        boolean isSlow = !awaitsCompaction || process.nowMs() - readStartMs > topic.tombstoneLifetimeMs();
+        boolean isRepeated = context.coverage().allows(Allowance.SLOW_COMPACTED_READ, !wrong.isEmpty() && isSlow && !all.equals(previous));
         previous = all;
         long liveKeys = all.stream()
                 .filter(record -> record.value() != KeyLedger.TOMBSTONE)
                 .map(KeyLedger.Read::key)
                 .distinct()
                 .count();
-        if (wrong.isEmpty() ? !awaitsCompaction || liveKeys == all.size() : isStable) {
+        if (wrong.isEmpty() ? !awaitsCompaction || liveKeys == all.size() : !isRepeated) {
             report(broker, wrong);
             endTurn();
         } else {

@@ -21,8 +21,7 @@ final class KeyScanner extends KeyReader {
                 position,
                 (data, records) -> {
                     operation.succeeded(new Response.Done());
-                    // Half the retention leaves a margin for the brokers' clocks.
-                    long sinceMs = process.nowMs() - topic.deleteRetentionMs() / 2;
+                    long sinceMs = process.nowMs() - topic.tombstoneLifetimeMs();
                     List<String> missing =
                             topic.ledger().missingTombstones(records, position, data.getNextOffset(), sinceMs);
                     context.history()

@@ -14,6 +14,7 @@ import dev.balsa.proto.v1.ProduceRequest;
 import dev.balsa.proto.v1.ProduceServiceGrpc;
 import dev.balsa.proto.v1.ProducerSequence;
 import dev.balsa.proto.v1.Record;
+import dev.balsa.proto.v1.RecordHeader;
 import dev.balsa.proto.v1.RecordList;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import dev.balsa.proto.v1.TransactionOutcome;
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * their final state and a lost tombstone is never covered up by a later write.
  */
 final class KeyWriter extends RawClient {
+    /** Marks the records of transactions, which a fetch does not. */
+    static final RecordHeader TRANSACTIONAL = RecordHeader.newBuilder().setKey("txn").build();
+
     private static final int WINDOW_KEYS = 12;
     private static final int VALUES_PER_KEY = 40;
     private static final double TOMBSTONE_CHANCE = 0.3;
@@ -88,9 +92,16 @@ final class KeyWriter extends RawClient {
     private void write() {
         List<KeyLedger.Write> batch = new ArrayList<>();
         produce(ProduceRequest.newBuilder(), nextWrite(batch), batch, baseOffset -> {
-            topic.ledger().onAcknowledged(batch, baseOffset, process.nowMs());
+            onAcknowledged(batch, baseOffset);
             endTurn();
         });
+    }
+
+    /** A write that a rollback may lose keeps its unknown outcome. */
+    private void onAcknowledged(List<KeyLedger.Write> batch, long baseOffset) {
+        if (!context.rollbacks().isActive()) {
+            topic.ledger().onAcknowledged(batch, baseOffset, process.nowMs());
+        }
     }
 
     private void init() {
@@ -143,7 +154,7 @@ final class KeyWriter extends RawClient {
                         end,
                         response -> {
                             if (commits) {
-                                topic.ledger().onAcknowledged(batch, baseOffset, process.nowMs());
+                                onAcknowledged(batch, baseOffset);
                             }
                             continueAs(id, response.getProducerId(), response.getProducerEpoch());
                         },
@@ -156,8 +167,11 @@ final class KeyWriter extends RawClient {
             String key = "k" + (value / VALUES_PER_KEY + random.between(0, WINDOW_KEYS));
             boolean deletes = random.chance(TOMBSTONE_CHANCE);
             Record.Builder record = Record.newBuilder().setHasKey(true).setKey(ByteString.copyFromUtf8(key));
-            records.addRecords(
-                    deletes
+            if (isTransactional) {
+ record.addHeaders(TRANSACTIONAL);
+ }
+ records.addRecords(
+ deletes
                             ? record.setNullValue(true)
                             : record.setValue(ByteString.copyFrom(RecordValue.encode(value))));
             batch.add(topic.ledger().onInvoked(key, deletes ? KeyLedger.TOMBSTONE : value, process.nowMs()));

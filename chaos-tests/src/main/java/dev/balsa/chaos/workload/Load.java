@@ -75,7 +75,7 @@ public final class Load implements AutoCloseable {
         this.kinds = Set.copyOf(kinds);
         this.bootstrap = bootstrap;
         this.kafkaBootstrap = kafkaBootstrap;
-        this.backups = new BackupLoad(shared, RealProcess::clockMs, new Coverage());
+        this.backups = new BackupLoad(shared, RealProcess::clockMs);
         this.context = kinds.contains(LoadKind.BACKUPS) ? backups.context() : shared;
         this.kafkaProgress = new KafkaProgress(context.partitions());
         this.topics = new Topics(
@@ -84,7 +84,7 @@ public final class Load implements AutoCloseable {
                 List.of(),
                 // Keys derive from values, so those of the other workloads would multiply the keys that passes rewrite.
                 new CompactionLoad(context.withOwnValues()),
-                new QueueLoad(context, QueueLoad.Cleanup.NONE, Set.of(QueueLoad.Variant.LIBRARIES), new Coverage()),
+                new QueueLoad(context, QueueLoad.Cleanup.NONE, Set.of(QueueLoad.Variant.LIBRARIES)),
                 new Topics.Group(context.group() + "-plain", MEMBERS, SESSION_MS));
         for (LoadKind kind : LoadKind.values()) {
             if (kinds.contains(kind)) {

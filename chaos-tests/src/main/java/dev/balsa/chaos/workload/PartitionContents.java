@@ -1,5 +1,7 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.FetchRequest;
 import dev.balsa.proto.v1.FetchServiceGrpc;
@@ -12,6 +14,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The records of a partition by offset, from {@code start} up to {@code end}, exclusive.
@@ -76,9 +79,9 @@ record PartitionContents(long start, long end, NavigableMap<Long, Record> all, N
     /**
      * Describes how this restored partition is not a prefix of the original.
      *
-     * @param isCompacted whether either may lack any record
+     * @param isCompacted whether either may lack the records that compaction removes
      */
-    List<String> differencesFrom(PartitionContents original, boolean isCompacted) {
+    List<String> differencesFrom(PartitionContents original, boolean isCompacted, Coverage coverage) {
         List<String> wrong = new ArrayList<>();
         if (end > original.end) {
             wrong.add("ends at " + end + ", after the original at " + original.end);
@@ -86,12 +89,25 @@ record PartitionContents(long start, long end, NavigableMap<Long, Record> all, N
         for (long offset = Math.max(start, original.start); offset < original.end; offset++) {
             Record copy = all.get(offset);
             Record expected = original.all.get(offset);
-            if (!Objects.equals(copy, expected) && !(isCompacted && (copy == null || expected == null))) {
+            if (!Objects.equals(copy, expected)
+                    && !coverage.allows(
+                            Allowance.COMPACTED_RESTORE,
+                            isCompacted && (expected == null || (copy == null && mayHaveRemoved(expected, original))))) {
                 wrong.add((copy == null ? "lacks the" : "has another") + " record at offset " + offset);
             } else if (!isCompacted && committed.containsKey(offset) && !original.committed.containsKey(offset)) {
                 wrong.add("shows the aborted record at offset " + offset);
             }
         }
         return wrong;
+    }
+
+    /** Whether compaction may have removed from this copy a record that the original still has. */
+    private boolean mayHaveRemoved(Record record, PartitionContents original) {
+        return record.getNullValue()
+                // The restore aborts a transaction that was open at the cut.
+                || record.getHeadersList().contains(KeyWriter.TRANSACTIONAL)
+                || Stream.of(this, original)
+                        .flatMap(log -> log.all.tailMap(record.getOffset(), false).values().stream())
+                        .anyMatch(later -> later.getKey().equals(record.getKey()));
     }
 }

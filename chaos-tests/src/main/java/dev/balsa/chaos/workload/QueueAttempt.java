@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.proto.v1.AcknowledgeType;
 import dev.balsa.proto.v1.Acknowledgement;
 import dev.balsa.proto.v1.Delivery;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One delivery, and what its consumer did with it. Times are those of {@link ClientProcess#nowMs}. Only that consumer
@@ -145,6 +147,16 @@ final class QueueAttempt {
 
     boolean wasRefusedWhileLocked() {
         return refusedMs < lockEndMs();
+    }
+
+    /** Returns the allowance that a lock needs to have ended by this time, or null if it needs none. */
+    @Nullable Allowance allowanceToEndBy(long timeMs) {
+        if (timeMs >= Math.min(decidedMs, lockedMs + QueueLoad.LOCK_MS)) {
+            return null;
+        } else if (!hasReceipt()) {
+            return Allowance.UNLOCKED_BY_LIBRARY;
+        }
+        return timeMs >= releasedMs ? Allowance.UNLOCKED_WITH_SESSION : Allowance.TIMER_TOLERANCE;
     }
 
     /** Returns the earliest time at which the lock can have ended. */

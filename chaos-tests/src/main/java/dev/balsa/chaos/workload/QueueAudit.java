@@ -1,5 +1,7 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.proto.v1.AcknowledgeType;
 import dev.balsa.proto.v1.Acknowledgement;
 import dev.balsa.proto.v1.Delivery;
@@ -19,7 +21,9 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
     public void original(Runnable then) {
         forEachQueue(
                 (ledger, next) -> drain(ledger, drained -> {
-                    load.report(ledger.queue(), drained.violations(ledger.attempts()));
+                    load.report(ledger.queue(), violations(ledger, drained));
+                    load.coverage.count(Allowance.REPEATED_DEAD_LETTER, drained.repeatedDeadLetters());
+                    load.coverage.count(Allowance.ESTIMATED_BACKLOG);
                     QueueCounts counts = drained.counts();
                     load.coverage.count(Coverage.Event.RECORDS_ACCEPTED, counts.getAccepted());
                     load.coverage.count(Coverage.Event.REDELIVERIES, counts.getRedelivered());
@@ -29,6 +33,15 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                     next.run();
                 }),
                 () -> completeLifecycle(then));
+    }
+
+    private List<String> violations(QueueLedger ledger, DrainedQueue drained) {
+        if (load.firstNewOffsets.isEmpty()) {
+            return drained.violations(ledger.attempts());
+        }
+        return drained.violationsOfNewRecords(
+                load.durableAttempts(ledger),
+                partition -> load.firstNewOffsets.getOrDefault(ledger.queue().partitions().get(partition), 0L));
     }
 
     private void completeLifecycle(Runnable then) {
@@ -71,9 +84,12 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                     () -> drain(copy, drained -> {
                         // A restore also repeats a last delivery that the backup has interrupted.
                         load.check(copy, QueueLoad.DELIVERY_LIMIT + 1);
-                        load.report(
-                                queue,
-                                drained.violationsOfRestore(original.attempts(), copy.attempts(), beganMs, resultsEnd));
+                        load.coverage.count(
+                                Allowance.DELIVERY_AFTER_RESTORE,
+                                copy.attempts().stream().filter(attempt -> attempt.count() > QueueLoad.DELIVERY_LIMIT).count());
+                        if (!load.coverage.allows(Allowance.ROLLED_BACK_OPERATION, load.jobs.rollbacks().hasBegun())) {
+                            load.report(queue, drained.violationsOfRestore(original.attempts(), copy.attempts(), beganMs, resultsEnd));
+                        }
                         load.coverage.count(
                                 Coverage.Event.DELIVERIES_AFTER_RESTORES,
                                 copy.attempts().size());
@@ -163,7 +179,7 @@ public record QueueAudit(QueueLoad load, ScriptedClient client) {
                     load.deadLetters.partition(0),
                     Long.MAX_VALUE,
                     letters -> then.accept(new DrainedQueue(
-                            queue, state.getCounts(), logs, letters.all().values())));
+                            queue, state.getCounts(), logs, letters.all().tailMap(load.firstNewOffsets.getOrDefault(load.deadLetters.partition(0), 0L)).values())));
         }
     }
 }

@@ -1,6 +1,7 @@
 package dev.balsa.chaos.workload;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.common.error.ErrorReason;
@@ -259,7 +260,7 @@ final class QueueLifecycle {
     private void expect(boolean condition, String violation) {
         long nowMs = client.process.nowMs();
         if (!condition && nowMs - beganMs < LOCK_MS * 0.9) {
-            load.report(queue, List.of("lifecycle: at " + nowMs + " ms, " + violation.replaceAll("\\s+", " ")));
+            load.reportObserved(queue, "lifecycle: at " + nowMs + " ms, " + violation.replaceAll("\\s+", " "));
         }
     }
 

@@ -1,10 +1,16 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.HistoryEvent;
+import dev.balsa.client.TopicPartition;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.proto.v1.AlterTopicRequest;
 import dev.balsa.proto.v1.ConfigServiceGrpc;
 import dev.balsa.proto.v1.CreateTopicRequest;
+import dev.balsa.proto.v1.FetchServiceGrpc;
+import dev.balsa.proto.v1.ListOffsetsRequest;
+import dev.balsa.proto.v1.ListedOffset;
 import dev.balsa.proto.v1.QueueServiceGrpc;
 import dev.balsa.proto.v1.TopicServiceGrpc;
 import java.util.ArrayList;
@@ -14,9 +20,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The topics and queues of the queue workload, and what its clients share. Thread-safe. */
@@ -64,8 +73,11 @@ public final class QueueLoad {
     private final Set<Variant> variants;
     private final List<DeliveryRules.Period> misdated = new CopyOnWriteArrayList<>();
 
-    public QueueLoad(WorkloadContext main, Cleanup cleanup, Set<Variant> variants, Coverage coverage) {
-        this.coverage = coverage;
+    /** The end offsets after the last rollback. Only later records and dead-letter records are accounted for. */
+    final Map<TopicPartition, Long> firstNewOffsets = new ConcurrentHashMap<>();
+
+    public QueueLoad(WorkloadContext main, Cleanup cleanup, Set<Variant> variants) {
+ this.coverage = main.coverage();
         this.cleanup = cleanup;
         this.variants = Set.copyOf(variants);
         this.jobs = main.withOwnValues().withTopic(main.topic() + JOBS_SUFFIX, 2);
@@ -87,7 +99,7 @@ public final class QueueLoad {
                 !isOrdered && variants.contains(Variant.DROPS) ? "" : deadLetters.topic(),
                 isOrdered,
                 /* readCommitted= */ isOrdered != variants.contains(Variant.SWAPPED_ISOLATION),
-                hasLibraries || variants.contains(Variant.SHARE_SESSIONS));
+                hasLibraries);
     }
 
     /** Returns the topic with keyed records, whose second partition is mostly idle. */
@@ -104,9 +116,46 @@ public final class QueueLoad {
         misdated.add(new DeliveryRules.Period(fromMs, toMs));
     }
 
-    /** Returns the topics that the queues consume. */
-    public List<String> topics() {
-        return ledgers.stream().map(ledger -> ledger.queue().topic()).toList();
+    /**
+     * Reports that a partition has a new leader.
+     *
+     * @param isMisdated whether the cluster time may be wrong
+     */
+    public void onElected(TopicPartition partition, long nowMs, boolean isMisdated) {
+        for (QueueLedger ledger : ledgers) {
+            if (ledger.queue().partitions().contains(partition)) {
+                ledger.onElected(partition.partition(), nowMs);
+                if (isMisdated) {
+                    excuseShortDelays(nowMs, nowMs);
+                }
+            }
+        }
+    }
+
+    /** Looks up where the records begin that a rollback cannot have affected. Call once the rollback has ended. */
+    public void findNewRecords(ScriptedClient client, Runnable then) {
+        List<TopicPartition> partitions = Stream.concat(
+                        ledgers.stream().flatMap(ledger -> ledger.queue().partitions().stream()),
+                        deadLetters.partitions().stream())
+                .distinct()
+                .toList();
+        ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
+        partitions.forEach(partition ->
+                request.addPartitionsBuilder().setTarget(RawProduce.wire(partition)).setLatest(true));
+        // The dead-letter topic comes first, so that it has no earlier record for a new one of the queues.
+        client.ask(FetchServiceGrpc.getListOffsetsMethod(), request.build(), earlier -> {
+            if (earlier.getOffsetsList().stream().allMatch(ListedOffset::hasOffset)) {
+                firstNewOffsets.put(partitions.getLast(), earlier.getOffsetsList().getLast().getOffset());
+                client.ask(FetchServiceGrpc.getListOffsetsMethod(), request.build(), later -> {
+                    if (later.getOffsetsList().stream().allMatch(ListedOffset::hasOffset)) {
+                        IntStream.range(0, partitions.size() - 1)
+                                .forEach(i -> firstNewOffsets.put(partitions.get(i), later.getOffsets(i).getOffset()));
+                        client.rest();
+                        then.run();
+                    }
+                });
+            }
+        });
     }
 
     /**
@@ -170,12 +219,12 @@ public final class QueueLoad {
         return new KeyWriter(process, new CompactionLoad.Topic(target, 0, new KeyLedger()), isTransactional);
     }
 
-    /** Two for each queue, or one beside the client libraries. */
+    /** Two for each queue, or one beside other kinds of consumers. */
     List<Function<ClientProcess, RawClient>> workers() {
         List<Function<ClientProcess, RawClient>> factories = new ArrayList<>();
         for (QueueLedger ledger : ledgers) {
             factories.addAll(Collections.nCopies(
-                    ledger.queue().hasLibraries() ? 1 : 2, process -> new RawQueueWorker(process, this, ledger)));
+                    ledger.queue().hasLibraries() || variants.contains(Variant.SHARE_SESSIONS) ? 1 : 2, process -> new RawQueueWorker(process, this, ledger)));
         }
         return factories;
     }
@@ -237,7 +286,21 @@ public final class QueueLoad {
     void check(QueueLedger ledger, int deliveryLimit) {
         report(
                 ledger.queue(),
-                new DeliveryRules(ledger.queue(), deliveryLimit, misdated).violations(ledger.attempts()));
+                new DeliveryRules(ledger.queue(), deliveryLimit, misdated, ledger.sessionLosses(), coverage).violations(durableAttempts(ledger)));
+    }
+
+    /** Returns the deliveries of which no rollback can have lost a step. */
+    List<QueueAttempt> durableAttempts(QueueLedger ledger) {
+        return ledger.attempts().stream()
+.filter(attempt -> !jobs.rollbacks().overlaps(attempt.invokedMs, attempt.confirmedMs()))
+.toList();
+    }
+
+    /** Records a consumer's own observation, unless a rollback may explain it. */
+    void reportObserved(QueueSpec queue, String wrong) {
+        if (!coverage.allows(Allowance.ROLLED_BACK_OPERATION, jobs.rollbacks().isActive())) {
+            report(queue, List.of(wrong));
+        }
     }
 
     void report(QueueSpec queue, List<String> wrong) {

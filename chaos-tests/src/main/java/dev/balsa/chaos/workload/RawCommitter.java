@@ -1,16 +1,18 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
 
 /**
- * Commits and fetches offsets for a group without members. Such commits have no sequence number, so one with an unknown
- * outcome may be applied after a later one; the client then switches to a new group.
+ * Commits end offsets for a group without members, like a consumer without lag, and fetches them. Such commits have no
+ * sequence number, so one with an unknown outcome may be applied after a later one; the client then switches to a new
+ * group.
  */
 final class RawCommitter extends RawClient {
     private int groups;
-    private long nextOffset = 1;
+    
     private int turn;
 
     RawCommitter(ClientProcess process, WorkloadContext context) {
@@ -28,12 +30,15 @@ final class RawCommitter extends RawClient {
     }
 
     private void commit(RawOffsets offsets, TopicPartition partition) {
-        offsets.commit("", new RawOffsets.CommitAttempt("", 0, 0, partition, nextOffset++), isOutcomeKnown -> {
-            if (!isOutcomeKnown) {
-                groups++;
-            }
-            endTurn();
-        });
+        fetchEndOffset(
+                partition,
+                end -> offsets.commit("", new RawOffsets.CommitAttempt("", 0, 0, partition, end), isOutcomeKnown -> {
+                    if (context.coverage().allows(Allowance.LATE_COMMIT, !isOutcomeKnown)) {
+                        groups++;
+                    }
+                    endTurn();
+                }),
+                _ -> endTurn());
     }
 
     private void fetch(RawOffsets offsets) {

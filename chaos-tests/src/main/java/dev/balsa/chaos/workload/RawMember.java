@@ -1,7 +1,6 @@
 package dev.balsa.chaos.workload;
 
 import dev.balsa.chaos.history.HistoryEvent;
-import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.GroupHeartbeatRequest;
 import dev.balsa.proto.v1.GroupHeartbeatResponse;
@@ -181,7 +180,7 @@ final class RawMember extends RawClient {
                                 positions.put(partition, committed.getOrDefault(partition.toString(), 0L)));
                         context.history()
                                 .event(new HistoryEvent.Gained(
-                                        process.number(), group, member(), Response.NONE, names(gained)));
+                                        process.number(), group, member(), epoch, names(gained)));
                     }
                     then.run();
                 },

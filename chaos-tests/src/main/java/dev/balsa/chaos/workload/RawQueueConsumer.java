@@ -40,6 +40,6 @@ abstract class RawQueueConsumer extends RawClient {
     }
 
     final void report(String violation) {
-        load.report(queue, List.of(violation));
+        load.reportObserved(queue, violation);
     }
 }

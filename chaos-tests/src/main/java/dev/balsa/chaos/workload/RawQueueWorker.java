@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.common.error.ErrorReason;
@@ -54,7 +55,7 @@ final class RawQueueWorker extends RawQueueConsumer {
     }
 
     private void describe() {
-        long accepted = ledger.attempts().stream()
+        long accepted = load.durableAttempts(ledger).stream()
                 .filter(attempt -> attempt.hasReceipt() && attempt.isAccepted())
                 .count();
         call(

@@ -9,7 +9,6 @@ import dev.balsa.common.record.ProducerStamp;
 import dev.balsa.proto.v1.Appended;
 import dev.balsa.proto.v1.CommitOffsetsRequest;
 import dev.balsa.proto.v1.EndTransactionRequest;
-import dev.balsa.proto.v1.OffsetCommit;
 import dev.balsa.proto.v1.OffsetServiceGrpc;
 import dev.balsa.proto.v1.PartitionWrite;
 import dev.balsa.proto.v1.PartitionWriteResult;
@@ -69,6 +68,7 @@ final class RawTransaction {
                         Appended appended = response.getResults(i).getAppended();
                         operations.get(i).succeeded(RawProduce.sent(appended));
                         firstOffsets.putIfAbsent(partitions.get(i), appended.getBaseOffset());
+ client.context.inputs().onAppended(partitions.get(i), appended.getLastOffset());
                     }
                     then.run();
                 },
@@ -128,16 +128,20 @@ final class RawTransaction {
                         .setBaseSequence(sequence));
     }
 
-    /** Commits the transaction's number as the offset of some partitions. */
+    /** Commits the group's next position in some partitions. */
     void sendOffsets(String group, Runnable then) {
         CommitOffsetsRequest.Builder request =
                 CommitOffsetsRequest.newBuilder().setGroup(group).setTransaction(producer);
         Map<String, Long> offsets = new TreeMap<>();
         for (TopicPartition partition : client.context.somePartitions(client.random, TransactionLoad.MAX_PARTITIONS)) {
-            request.addOffsets(OffsetCommit.newBuilder()
-                    .setTarget(RawProduce.wire(partition))
-                    .setOffset(number));
-            offsets.put(partition.toString(), number);
+            client.context.inputs().next(group, partition).ifPresent(offset -> {
+                request.addOffsetsBuilder().setTarget(RawProduce.wire(partition)).setOffset(offset);
+                offsets.put(partition.toString(), offset);
+            });
+        }
+        if (offsets.isEmpty()) {
+            then.run();
+            return;
         }
         PendingOperation operation = client.invoke(new Request.SendOffsets(number, group, offsets));
         calls.call(

@@ -171,7 +171,11 @@ public enum RawWorkload {
     DEAD_LETTER_BLOCKER(
             one((process, topics) -> topics.queues().deadLetterBlocker(process)),
             other(LoadKind.QUEUES, 10),
-            simulated("queues", 1, 10, Feature.QUEUES));
+            simulated("queues", 1, 10, Feature.QUEUES)),
+    GROUP_INSPECTOR(
+            one((process, topics) -> new GroupInspector(process, topics.main(), topics.group().id())),
+            null,
+            simulated("inspect", 1, 300, Feature.GROUPS));
 
     /** Senders are stopped first, so that their records are read. Senders and members are the clients to crash. */
     enum Role {

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.FetchOffsetsRequest;
 import dev.balsa.proto.v1.FetchedOffset;
@@ -36,7 +37,7 @@ public record RestoreCheck(BackupLoad load, String backupId, ScriptedClient copy
     private void partitions(BackupLoad.Source source, String name, Map<String, PartitionContents> read, Runnable then) {
         if (read.size() == source.topic().partitions().size()) {
             if (source.equals(load.sources().getFirst())) {
-                load.report(backupId, name, load.ledger.wrongRecords(read, load.beganMs(backupId)));
+                load.reportComparison(backupId, name, load.ledger.wrongRecords(read, load.beganMs(backupId)));
             }
             then.run();
             return;
@@ -49,12 +50,12 @@ public record RestoreCheck(BackupLoad load, String backupId, ScriptedClient copy
             load.coverage.count(Coverage.Event.RECORDS_RESTORED, restored.all().size());
             PartitionContents.read(original, from, restored.end(), expected -> {
                 original.rest();
-                List<String> wrong = new ArrayList<>(restored.differencesFrom(expected, source.isCompacted()));
+                List<String> wrong = new ArrayList<>(restored.differencesFrom(expected, source.isCompacted(), load.coverage));
                 if (keys != null) {
                     wrong.addAll(keys.wrongKeys(
                             KeyReader.reads(restored.committed().values()), load.beganMs(backupId), restored.end()));
                 }
-                load.report(backupId, to + " from " + from, wrong);
+                load.reportComparison(backupId, to + " from " + from, wrong);
                 read.put(from.toString(), restored);
                 partitions(source, name, read, then);
             });
@@ -89,7 +90,7 @@ public record RestoreCheck(BackupLoad load, String backupId, ScriptedClient copy
                 .build();
         copy.ask(OffsetServiceGrpc.getFetchOffsetsMethod(), request, response -> {
             if (response.getOffsetsList().stream().noneMatch(FetchedOffset::hasError)) {
-                load.report(
+                load.reportComparison(
                         backupId,
                         "offsets",
                         load.ledger.wrongOffsets(topic, load.beganMs(backupId), group, RawOffsets.offsets(response)));

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.client.TopicPartition;
@@ -13,6 +14,7 @@ import dev.balsa.proto.v1.FetchSession;
 import dev.balsa.proto.v1.FetchedData;
 import dev.balsa.proto.v1.FetchedPartition;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +57,8 @@ public final class SessionReader extends RawClient {
     private final List<Session> sessions;
     private final Map<TopicPartition, Long> positions = new LinkedHashMap<>();
     private final Map<TopicPartition, Integer> sources = new LinkedHashMap<>();
-    private long evictionMs;
+    private final Map<TopicPartition, Long> highWatermarks = new HashMap<>();
+ private long evictionMs;
     private int turn;
 
     SessionReader(ClientProcess process, WorkloadContext context, boolean readsFollowers, boolean readCommitted) {
@@ -190,6 +193,10 @@ public final class SessionReader extends RawClient {
                 Response.Batch batch = read.batch(partition);
                 positions.put(partition, read.nextOffset());
                 if (batch.offsets().length > 0 || (!isLimited && read.nextOffset() == offset)) {
+                    if (fetched.hasData() && readsFollowers) {
+                        long highest = highWatermarks.merge(partition, batch.highWatermark(), Math::max);
+                        context.coverage().allows(Allowance.FOLLOWER_HIGH_WATERMARK, batch.highWatermark() < highest);
+                    }
                     // The high watermark of a follower may be below one that another replica has reported.
                     long highWatermark = fetched.hasData() && !readsFollowers ? batch.highWatermark() : Response.NONE;
                     batches.add(new Response.Batch(batch.partition(), highWatermark, batch.offsets(), batch.values()));

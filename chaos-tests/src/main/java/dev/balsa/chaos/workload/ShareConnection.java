@@ -6,6 +6,9 @@ import java.util.function.Consumer;
 
 /** A connection to the share sessions of one broker. Only the thread of its client may use it. */
 public interface ShareConnection {
+    /** The time within which the broker notices a {@link #close}. */
+    int MAX_CLOSE_DELAY_MS = 3_000;
+
     /** Calls back on the client's thread, or never if the broker's process has ended. */
     void send(ShareFetchApi.Request request, Consumer<Result<ShareFetchApi.Response>> then);
 

@@ -9,6 +9,7 @@ import dev.balsa.broker.api.queue.ShareFetchApi.Partition;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.partition.queue.AcquiredRange;
 import dev.balsa.broker.partition.queue.ShareAck;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.common.compression.Decompressor;
 import dev.balsa.common.error.ErrorReason;
 import dev.balsa.common.record.InvalidBatchException;
@@ -79,6 +80,9 @@ final class ShareSessionWorker extends RawQueueConsumer {
         if (epoch == ShareFetchApi.CLOSE) {
             closedSessions++;
         }
+        if (!queue.isOrdered()) {
+            deliveredToMember.forEach(attempt -> attempt.mayUnlockFrom(process.nowMs()));
+        }
         connection.close();
         broker = moves ? (broker + 1) % process.brokerCount() : broker;
         connection = connect.apply(broker);
@@ -143,7 +147,10 @@ final class ShareSessionWorker extends RawQueueConsumer {
             boolean isImpatient = random.chance(0.06);
             process.schedule(
                     isImpatient ? random.between(0, 4) : bounds.maxWaitMs() + random.between(100, TIMEOUT_MS),
-                    () -> end(() -> reconnect(!isImpatient)));
+                    () -> end(() -> {
+ onLost();
+ reconnect(!isImpatient);
+ }));
         }
 
         private Map<Partition, Result<List<ShareAck>>> acks() {
@@ -172,7 +179,13 @@ final class ShareSessionWorker extends RawQueueConsumer {
             }
         }
 
+        /** The broker may serve the request until it notices that the connection is closed. */
+        private void onLost() {
+            ledger.onSessionLost(invokedMs, process.nowMs() + ShareConnection.MAX_CLOSE_DELAY_MS);
+        }
+
         private void onFailure(Failure failure) {
+            onLost();
             if (!failure.reason().isRetriable() || failure.reason() == ErrorReason.FETCH_SESSION_NOT_FOUND) {
                 report("share session: epoch " + epoch + " of " + member() + " failed with " + failure);
             }
@@ -184,7 +197,8 @@ final class ShareSessionWorker extends RawQueueConsumer {
                 int partition = outcome.partition().index();
                 onAcknowledged(outcome);
                 if (outcome.fetchFailure() != null) {
-                    failed.add(outcome.partition());
+                    onLost();
+ failed.add(outcome.partition());
                     held.keySet().removeIf(position -> position.partition() == partition);
                 }
                 onAcquired(outcome);
@@ -251,8 +265,7 @@ final class ShareSessionWorker extends RawQueueConsumer {
         private void onDelivered(Delivery delivery) {
             QueueAttempt attempt = ledger.onDelivered(delivery, invokedMs, process.nowMs());
             if (!queue.isOrdered()) {
-                // A new leader or a lost connection releases it.
-                attempt.mayUnlockFrom(invokedMs);
+                ledger.onSessionLock(attempt);
             }
             held.put(attempt.position(), attempt);
             delivered.add(attempt);

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.client.TopicPartition;
@@ -135,7 +136,8 @@ public final class StreamSender extends RawClient {
         }
 
         void onResult(long correlationId, IndexedWriteResult indexed) {
-            Attempt attempt = inFlight.poll();
+            context.coverage().count(Invariant.PRODUCE_STREAM);
+ Attempt attempt = inFlight.poll();
             if (attempt == null
                     || attempt.correlationId() != correlationId
                     || attempt.writeIndex() != indexed.getWriteIndex()) {
@@ -171,8 +173,7 @@ public final class StreamSender extends RawClient {
         }
 
         InvariantViolation violation(String what) {
-            return new InvariantViolation(
-                    "produce-stream",
+            return Invariant.PRODUCE_STREAM.violation(
                     "The stream of process " + process.number() + " to " + lane.partition + " " + what);
         }
     }

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /**
  * The producers of the transactional workload. Each has a transactional id, and commits offsets to a group of the same
- * name. It commits the transaction's number as the offset, so that offsets increase and identify their transaction.
+ * name; see {@link InputPositions}.
  *
  * @param prefix the prefix of the transactional ids
  */

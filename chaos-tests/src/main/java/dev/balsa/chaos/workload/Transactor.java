@@ -60,7 +60,7 @@ final class Transactor implements Client {
         } catch (BalsaException e) {
             crash();
         }
-        sends.forEach(Transactor::await);
+        sends.forEach(this::await);
     }
 
     private void run(List<Sending> sends) {
@@ -91,13 +91,13 @@ final class Transactor implements Client {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(TransactionLoad.TIMEOUT_MS + 200));
             }
         }
+        TopicPartition input = random.pick(context.partitions());
         if (random.chance(0.6)) {
-            TopicPartition input = random.pick(context.partitions());
-            record(
-                    new Request.SendOffsets(number, id, Map.of(input.toString(), number)),
+            context.inputs().next(id, input).ifPresent(offset -> record(
+                    new Request.SendOffsets(number, id, Map.of(input.toString(), offset)),
                     () -> producer.sendOffsetsToTransaction(
-                            Map.of(input, new OffsetAndMetadata(number)),
-                            new ConsumerGroupMetadata(id, "", 0, Optional.empty())));
+                            Map.of(input, new OffsetAndMetadata(offset)),
+                            new ConsumerGroupMetadata(id, "", 0, Optional.empty()))));
         }
     }
 
@@ -119,9 +119,10 @@ final class Transactor implements Client {
         }
     }
 
-    private static void await(Sending sending) {
+    private void await(Sending sending) {
         try {
             RecordMetadata written = sending.result().get();
+ context.inputs().onAppended(new TopicPartition(written.topic(), written.partition()), written.offset());
             sending.operation()
                     .succeeded(new Response.Sent(AckLevel.ALL, written.leaderEpoch(), new long[] {written.offset()}));
         } catch (ExecutionException e) {

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryRecorder;
 import dev.balsa.chaos.history.Request;
@@ -26,21 +27,29 @@ public record WorkloadContext(
         List<TopicPartition> partitions,
         String group,
         AtomicInteger processes,
-        AtomicLong values) {
+        AtomicLong values,
+ InputPositions inputs,
+ Rollbacks rollbacks,
+ Coverage coverage) {
     public WorkloadContext {
         partitions = List.copyOf(partitions);
     }
 
     public static WorkloadContext of(HistoryRecorder history, String topic, int partitionCount, String group) {
+        return of(history, topic, partitionCount, group, new Coverage());
+    }
+
+    public static WorkloadContext of(HistoryRecorder history, String topic, int partitionCount, String group, Coverage coverage) {
+        Rollbacks rollbacks = new Rollbacks();
         List<TopicPartition> partitions = IntStream.range(0, partitionCount)
                 .mapToObj(number -> new TopicPartition(topic, number))
                 .toList();
-        return new WorkloadContext(history, topic, partitions, group, new AtomicInteger(), new AtomicLong(1));
+        return new WorkloadContext(history, topic, partitions, group, new AtomicInteger(), new AtomicLong(1), new InputPositions(rollbacks), rollbacks, coverage);
     }
 
     /** @param others at least one; the first names the topic */
     public WorkloadContext withPartitions(List<TopicPartition> others) {
-        return new WorkloadContext(history, others.getFirst().topic(), others, group, processes, values);
+        return new WorkloadContext(history, others.getFirst().topic(), others, group, processes, values, inputs, rollbacks, coverage);
     }
 
     /** Returns the context of another topic of the same run. */
@@ -50,7 +59,11 @@ public record WorkloadContext(
 
     /** Returns a context for records that the history does not list, whose values may therefore repeat others. */
     WorkloadContext withOwnValues() {
-        return new WorkloadContext(history, topic, partitions, group, processes, new AtomicLong(1));
+        return new WorkloadContext(history, topic, partitions, group, processes, new AtomicLong(1), inputs, rollbacks, coverage);
+    }
+
+    WorkloadContext withHistory(HistoryRecorder recorder) {
+        return new WorkloadContext(recorder, topic, partitions, group, processes, values, inputs, rollbacks, coverage);
     }
 
     /** Records an invocation; call before sending the request. */

@@ -1,7 +1,6 @@
 package dev.balsa.chaos.mutant;
 
 import dev.balsa.chaos.check.Anomaly;
-import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.mutation.MutantCompiler;
 import dev.balsa.mutation.MutantCompiler.Edit;
 import java.io.IOException;
@@ -19,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param finds the anomalies that count as detection; empty if a test detects it
  * @param simulatedFaults plan lines with which the whole-cluster simulator detects it; empty if that takes real
  *     processes or a test
- * @param load the workload that the simulator must run
- * @param violates the invariants with which random seeds of the simulator detect it; empty if they are not run
+ * @param load the simulator's features
+ * @param violates the invariants and anomalies with which random fault plans detect it; empty if they are not run
  * @param seeds seeds that are known to detect it
  */
 record ChaosMutant(
@@ -31,7 +30,7 @@ record ChaosMutant(
         @Nullable UnitTest test,
         Set<Anomaly> finds,
         List<String> simulatedFaults,
-        LoadKind load,
+        List<String> load,
         List<String> violates,
         List<Long> seeds) {
     boolean isSimulated() {

@@ -1,7 +1,6 @@
 package dev.balsa.chaos.mutant;
 
 import dev.balsa.chaos.check.Anomaly;
-import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.mutation.MutantCompiler.Edit;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,7 +41,7 @@ final class ChaosMutants {
         List<Edit> edits = new ArrayList<>();
         Set<Anomaly> finds = EnumSet.noneOf(Anomaly.class);
         List<String> simulatedFaults = new ArrayList<>();
-        LoadKind load = LoadKind.RAW;
+        List<String> load = List.of();
         List<String> violates = new ArrayList<>();
         List<Long> seeds = new ArrayList<>();
         UnitTest test = null;
@@ -65,7 +64,7 @@ final class ChaosMutants {
             } else if (line.startsWith("seeds:")) {
                 words(line).forEach(word -> seeds.add(Long.valueOf(word)));
             } else if (line.startsWith("load:")) {
-                load = LoadKind.ofText(words(line).getFirst()).orElseThrow();
+                load = words(line);
             } else if (line.startsWith("file:")) {
                 sourceFile = line.substring("file:".length()).strip();
             } else if (line.startsWith("- ")) {

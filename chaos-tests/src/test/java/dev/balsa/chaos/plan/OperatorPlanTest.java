@@ -2,9 +2,8 @@ package dev.balsa.chaos.plan;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.balsa.chaos.simulated.SimulatedOptions;
-import dev.balsa.chaos.simulated.SimulatedRun;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -17,7 +16,7 @@ class OperatorPlanTest {
         IntStream.rangeClosed(1, OperatorPlan.BOOTSTRAP_STEPS)
                 .forEach(step -> missing.add(Fault.of(FaultKind.BOOTSTRAP_CRASH, step)));
         for (long seed = 1; seed <= 500; seed++) {
-            Plan plan = SimulatedRun.plan(seed, SimulatedOptions.OPERATOR_FAULTS);
+            Plan plan = OperatorPlan.generate(seed, PlanOptions.of(6_000, Set.of(FaultKind.KILL), List.of(), List.of()), 3);
             assertEquals(plan, PlanText.parse(PlanText.lines(plan)));
             plan.faults().forEach(planned -> missing.remove(planned.fault()));
         }

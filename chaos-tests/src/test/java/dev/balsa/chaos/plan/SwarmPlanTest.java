@@ -29,7 +29,7 @@ class SwarmPlanTest {
         for (long seed = 1; seed <= SEEDS; seed++) {
             long rightFromMs = 0;
             for (PlannedFault planned :
-                    SimulatedRun.plan(seed, SimulatedOptions.SWARM).faults()) {
+                    SimulatedRun.plan(seed, SimulatedOptions.DEFAULT).faults()) {
                 if (planned.fault().kind() == FaultKind.WRONG_CLOCK) {
                     assertTrue(planned.atMs() >= rightFromMs, "seed " + seed);
                     rightFromMs = planned.fault().is(Parameter.CORRECTED) ? planned.endMs() : Long.MAX_VALUE;

@@ -10,10 +10,10 @@ import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.Feature;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
-import dev.balsa.chaos.workload.LoadKind;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -33,9 +33,7 @@ class BrokenLinkTest {
         var bridge = new PlannedFault(1, 0, FAULT_MS, Fault.of(FaultKind.BRIDGE), new Target.Broker(connectedBroker));
         SimulatedResult result = SimulatedRun.run(
                 1,
-                SimulatedOptions.DEFAULT
-                        .withBrokers(3)
-                        .withLoad(LoadKind.TRANSACTIONS)
+                SimulatedOptions.only(Feature.TRANSACTIONS).withBrokers(3)
                         .withPlan(new Plan(0, FAULT_MS, List.of(bridge))));
         assertTrue(result.passed(), result::toString);
 

@@ -2,7 +2,7 @@ package dev.balsa.chaos.simulated;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.balsa.chaos.workload.LoadKind;
+import dev.balsa.chaos.plan.Feature;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,10 +15,7 @@ class CompactionSimulationTest {
     void everyReplicaHoldsTheLatestValuesAndNoDeletedKey(int brokers, long seed) {
         SimulatedResult result = SimulatedRun.run(
                 seed,
-                SimulatedOptions.DEFAULT
-                        .withFaultsMs(15_000)
-                        .withBrokers(brokers)
-                        .withLoad(LoadKind.COMPACTION));
+                SimulatedOptions.only(Feature.COMPACTION, Feature.MOVES, Feature.HIGH_RATE).withBrokers(brokers));
 
         assertTrue(result.passed(), result::toString);
     }

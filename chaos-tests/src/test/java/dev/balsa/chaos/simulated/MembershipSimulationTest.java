@@ -2,6 +2,7 @@ package dev.balsa.chaos.simulated;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.chaos.plan.Feature;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -12,7 +13,7 @@ class MembershipSimulationTest {
     @Test
     void losesNothingAndComesToRest() {
         SimulatedResult result = SimulatedRun.run(
-                1, SimulatedOptions.DEFAULT.withFaultsMs(10_000).withMembership(true));
+                1, SimulatedOptions.only(Feature.MEMBERSHIP, Feature.SEGMENT_COPIES, Feature.GROUPS));
         assertTrue(result.passed(), result::toString);
     }
 }

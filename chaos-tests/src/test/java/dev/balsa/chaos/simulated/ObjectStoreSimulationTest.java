@@ -4,31 +4,27 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
 import dev.balsa.chaos.plan.Feature;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
-import dev.balsa.chaos.workload.Coverage;
-import dev.balsa.chaos.workload.Coverage.Event;
-import dev.balsa.chaos.workload.LoadKind;
-import java.util.EnumSet;
+import dev.balsa.chaos.coverage.Coverage.Event;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("full")
 class ObjectStoreSimulationTest {
-    private static final Set<Feature> ALL = EnumSet.range(Feature.TIERING, Feature.CLUSTER_RESTORE);
+    private static final SimulatedOptions ALL = SimulatedOptions.only(Feature.TIERING, Feature.BACKUPS, Feature.STORE_FAULTS, Feature.CLUSTER_RESTORE);
 
     @Test
     void verificationMarksObjectsThatTheStoreDamages() {
         var damage = new PlannedFault(1, 4_000, 11_000, Fault.of(FaultKind.STORE_DAMAGE, 30), new Target.All());
         SimulatedOptions options =
-                SimulatedOptions.SWARM.withLoad(LoadKind.BACKUPS).withBrokers(3);
+                SimulatedOptions.only(Feature.BACKUPS).withBrokers(3);
         for (long seed = 1; seed <= 10; seed++) {
             SimulatedResult result = SimulatedRun.run(seed, options.withPlan(new Plan(seed, 15_000, List.of(damage))));
             assertTrue(result.passed(), result::toString);
@@ -40,16 +36,12 @@ class ObjectStoreSimulationTest {
     }
 
     @Test
-    void randomMixTiersAndRestoresDeterministically() {
-        SimulatedResult first = LongStream.iterate(1, seed -> seed + 1)
-                .filter(seed -> Feature.draw(seed).containsAll(ALL))
-                .mapToObj(seed -> SimulatedRun.run(seed, SimulatedOptions.SWARM))
-                .findFirst()
-                .orElseThrow();
+    void tiersAndRestoresDeterministically() {
+        SimulatedResult first = SimulatedRun.run(1, ALL);
         assertTrue(first.passed(), first::toString);
         assertEquals(
                 first.traceHash(),
-                SimulatedRun.run(first.seed(), SimulatedOptions.SWARM).traceHash());
+                SimulatedRun.run(1, ALL).traceHash());
 
         Coverage coverage = first.coverage();
         for (Event event : List.of(

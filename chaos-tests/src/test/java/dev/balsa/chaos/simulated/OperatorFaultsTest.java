@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.Feature;
 import dev.balsa.chaos.plan.OperatorPlan;
 import dev.balsa.chaos.plan.OperatorScript;
 import dev.balsa.chaos.plan.Plan;
@@ -22,6 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Operator faults and crashes during bootstrap in the whole-cluster simulator. */
 @Tag("full")
 class OperatorFaultsTest {
+    private static final SimulatedOptions OPTIONS = SimulatedOptions.only(Feature.OPERATOR_FAULTS, Feature.GROUPS, Feature.TOPIC_CHURN);
+
     static List<FaultKind> kinds() {
         return OperatorScript.KINDS;
     }
@@ -34,6 +38,16 @@ class OperatorFaultsTest {
         assertTrue(result.passed(), result::toString);
         assertEquals(
                 kind == FaultKind.RESTORE_WITHOUT_WITNESS, result.checkResult().reportedLosses() > 0, result::toString);
+    }
+
+    /** The planned time decides whether the survivor is down or cut off. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void recoveryFromALaggingSurvivorLosesRecords(int atMs) {
+        Fault wipe = Fault.of(FaultKind.WIPE_WHILE_LAGGING);
+        SimulatedResult result = SimulatedRun.run(1, with(new PlannedFault(1, atMs, 3_000, wipe, new Target.Broker(1))));
+        assertTrue(result.passed(), result::toString);
+        assertTrue(result.coverage().get(Allowance.LOST_IN_RECOVERY) > 0, result::toString);
     }
 
     @Test
@@ -74,14 +88,14 @@ class OperatorFaultsTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2})
     void generatedPlanPassesAndIsDeterministic(long seed) {
-        SimulatedResult result = SimulatedRun.run(seed, SimulatedOptions.OPERATOR_FAULTS);
+        SimulatedResult result = SimulatedRun.run(seed, OPTIONS);
         assertTrue(result.passed(), result::toString);
         assertEquals(
                 result.traceHash(),
-                SimulatedRun.run(seed, SimulatedOptions.OPERATOR_FAULTS).traceHash());
+                SimulatedRun.run(seed, OPTIONS).traceHash());
     }
 
     private static SimulatedOptions with(PlannedFault... faults) {
-        return SimulatedOptions.OPERATOR_FAULTS.withBrokers(3).withPlan(new Plan(0, 4_000, List.of(faults)));
+        return OPTIONS.withBrokers(3).withPlan(new Plan(0, 4_000, List.of(faults)));
     }
 }

@@ -4,28 +4,24 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.plan.Feature;
-import dev.balsa.chaos.workload.Coverage.Event;
+import dev.balsa.chaos.coverage.Coverage.Event;
 import java.util.List;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("full")
 class QueueSimulationTest {
     @Test
-    void randomMixConsumesQueuesDeterministically() {
-        long seed = LongStream.iterate(1, each -> each + 1)
-                .filter(each -> Feature.draw(each).contains(Feature.QUEUES)
-                        && Feature.draw(each).size() <= 6)
-                .findFirst()
-                .orElseThrow();
+    void consumesQueuesDeterministically() {
+        long seed = 1;
+ SimulatedOptions options = SimulatedOptions.only(Feature.QUEUES);
 
-        SimulatedResult result = SimulatedRun.run(seed, SimulatedOptions.SWARM);
+        SimulatedResult result = SimulatedRun.run(seed, options);
 
         assertTrue(result.passed(), result::toString);
         assertEquals(
                 result.traceHash(),
-                SimulatedRun.run(seed, SimulatedOptions.SWARM).traceHash(),
+                SimulatedRun.run(seed, options).traceHash(),
                 result::toString);
         for (Event event : List.of(
                 Event.RECORDS_ACCEPTED,

@@ -3,19 +3,34 @@ package dev.balsa.chaos.simulated;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.workload.CompactionLoad;
+import dev.balsa.chaos.workload.Rollbacks;
 import dev.balsa.simulation.engine.InvariantViolation;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class RetentionOracleTest {
     private long nowMs;
-    private final RetentionOracle oracle = new RetentionOracle("topic", () -> nowMs);
+    private long clockErrorMs;
+    private final RetentionOracle oracle = new RetentionOracle("topic", () -> nowMs, () -> clockErrorMs, new Rollbacks(), new Coverage());
 
     @Test
     void recordExpiresOnlyWithinTheClockTolerance() {
         acknowledge(invoke(false, 10_000, -1));
         long offset = write("a");
-        nowMs += 10_000 - RetentionOracle.CLOCK_TOLERANCE_MS - 1;
+        nowMs += 10_000 - CompactionLoad.CLOCK_TOLERANCE_MS - 1;
+        assertMustStay(offset);
+        nowMs++;
+        assertMayGo(offset);
+    }
+
+    @Test
+    void wrongMajorityExcusesOnlyItsError() {
+        acknowledge(invoke(false, 10_000, -1));
+        long offset = write("a");
+        clockErrorMs = 5_000;
+        nowMs += 10_000 - CompactionLoad.CLOCK_TOLERANCE_MS - clockErrorMs - 1;
         assertMustStay(offset);
         nowMs++;
         assertMayGo(offset);

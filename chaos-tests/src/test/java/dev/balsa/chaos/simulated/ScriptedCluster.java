@@ -3,7 +3,7 @@ package dev.balsa.chaos.simulated;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.broker.server.BrokerLogging;
-import dev.balsa.chaos.workload.Coverage;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.simulation.engine.EventQueue;
 import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.engine.Trace;

@@ -13,7 +13,6 @@ import dev.balsa.chaos.plan.Feature;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
-import dev.balsa.chaos.workload.LoadKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that cluster simulation is deterministic, passes with working disks, and detects disks that skip fsync. */
 @Tag("full")
 class SimulatedRunTest {
-    private static final SimulatedOptions SHORT = SimulatedOptions.DEFAULT.withFaultsMs(10_000);
+    private static final SimulatedOptions SHORT = SimulatedOptions.only(Feature.PRODUCE, Feature.GROUPS, Feature.CLASSIC_GROUPS, Feature.TOPIC_CHURN);
+    private static final SimulatedOptions TRANSACTIONS = SimulatedOptions.only(Feature.TRANSACTIONS, Feature.MOVES, Feature.HIGH_RATE);
     private static final int MAX_LYING_RUNS = 60;
 
     @Test
@@ -54,8 +54,8 @@ class SimulatedRunTest {
     @Test
     void drawnFeaturesAreDeterministicAndPass() {
         assertEquals(
-                passing(22, SimulatedOptions.SWARM).traceHash(),
-                passing(22, SimulatedOptions.SWARM).traceHash());
+                passing(22, SimulatedOptions.DEFAULT).traceHash(),
+                passing(22, SimulatedOptions.DEFAULT).traceHash());
     }
 
     /** In some seeds, a later write cancels every copy. */
@@ -64,7 +64,7 @@ class SimulatedRunTest {
         int copyingSeeds = 0;
         for (long seed = 1; seed <= 30 && copyingSeeds < 3; seed++) {
             if (Feature.draw(seed).contains(Feature.SEGMENT_COPIES)) {
-                SimulatedResult result = passing(seed, SimulatedOptions.SWARM);
+                SimulatedResult result = passing(seed, SimulatedOptions.DEFAULT);
                 System.out.println(result);
                 copyingSeeds += result.copiedBytes() > 0 ? 1 : 0;
             }
@@ -74,7 +74,7 @@ class SimulatedRunTest {
 
     @Test
     void transactionsAreDeterministicAndChecked() {
-        SimulatedOptions options = SHORT.withBrokers(3).withLoad(LoadKind.TRANSACTIONS);
+        SimulatedOptions options = TRANSACTIONS.withBrokers(3);
         SimulatedResult result = passing(1, options);
         assertEquals(result.traceHash(), passing(1, options).traceHash());
         Set<Anomaly> checked = EnumSet.noneOf(Anomaly.class);
@@ -88,13 +88,13 @@ class SimulatedRunTest {
 
     @Test
     void transactionsPassWhileReplicasMove() {
-        passing(2, SHORT.withBrokers(5).withLoad(LoadKind.TRANSACTIONS));
+        passing(2, TRANSACTIONS.withBrokers(5));
     }
 
     @Test
     void mostlyIdlePartitionsPass() {
-        passing(1, SimulatedOptions.DEFAULT.withLoad(LoadKind.IDLE));
-        passing(2, SimulatedOptions.DEFAULT.withBrokers(5).withLoad(LoadKind.IDLE));
+        passing(1, SimulatedOptions.only(Feature.IDLE));
+        passing(2, SimulatedOptions.only(Feature.IDLE).withBrokers(5));
     }
 
     private static SimulatedResult passing(long seed, SimulatedOptions options) {
@@ -115,7 +115,7 @@ class SimulatedRunTest {
         Set<Anomaly> found = EnumSet.noneOf(Anomaly.class);
         for (long seed = 1; seed <= MAX_LYING_RUNS && !found.contains(Anomaly.LOST_WRITE); seed++) {
             SimulatedResult result = SimulatedRun.run(
-                    seed, SimulatedOptions.DEFAULT.withBrokers(3).withPlan(new Plan(seed, 1_000, faults)));
+                    seed, SimulatedOptions.only(Feature.PRODUCE, Feature.HIGH_RATE).withBrokers(3).withPlan(new Plan(seed, 1_000, faults)));
             System.out.println("seed " + seed + " with lying disks: "
                     + result.checkResult().found().size() + " anomalies");
             result.checkResult().found().forEach(verdict -> found.add(verdict.anomaly()));

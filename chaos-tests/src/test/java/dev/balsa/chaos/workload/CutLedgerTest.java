@@ -3,6 +3,7 @@ package dev.balsa.chaos.workload;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.history.AckLevel;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryRecorder;
@@ -33,13 +34,13 @@ class CutLedgerTest {
         public void event(HistoryEvent event) {}
     }
 
-    private final CutLedger ledger = new CutLedger(new Discarding(), () -> 100, new Coverage());
+    private final CutLedger ledger = new CutLedger(new Discarding(), () -> 100, new Rollbacks(), new Coverage());
 
     CutLedgerTest() {
         Response sent = new Response.Sent(AckLevel.ALL, 1, new long[] {0});
         run(new Request.Send("a-0", AckLevel.ALL, true, new long[] {1}, 9), sent);
         run(new Request.Send("a-1", AckLevel.ALL, true, new long[] {2}, 9), sent);
-        run(new Request.SendOffsets(9, "processor", Map.of("a-0", 9L)), new Response.Done());
+        run(new Request.SendOffsets(9, "processor", Map.of("a-0", 1L)), new Response.Done());
         run(new Request.EndTransaction(9, true), new Response.Done());
         run(new Request.Commit("readers", "member", Map.of("a-0", 1L), false), new Response.Done());
     }
@@ -63,18 +64,25 @@ class CutLedgerTest {
 
     @Test
     void offsetsMatchRecords() {
-        assertWrong(0, ledger.wrongOffsets(WHOLE, BEFORE_MS, "processor", Map.of("a-0", 9L)));
+        assertWrong(0, ledger.wrongOffsets(WHOLE, BEFORE_MS, "processor", Map.of("a-0", 1L)));
         assertWrong(1, ledger.wrongOffsets(WHOLE, BEFORE_MS, "processor", Map.of()));
-        assertWrong(1, ledger.wrongOffsets(ABORTED, BEFORE_MS, "processor", Map.of("a-0", 9L)));
+        assertWrong(1, ledger.wrongOffsets(ABORTED, BEFORE_MS, "processor", Map.of("a-0", 1L)));
         assertWrong(1, ledger.wrongOffsets(topic(EMPTY, EMPTY), BEFORE_MS, "readers", Map.of("a-0", 1L)));
     }
 
     @Test
     void restoreIsPrefixOfOriginal() {
-        assertWrong(0, one(1, false).differencesFrom(one(1, true), false));
-        assertWrong(1, one(1, true).differencesFrom(one(1, false), false));
-        assertWrong(1, one(2, true).differencesFrom(one(1, true), true));
-        assertWrong(1, one(1, true).differencesFrom(EMPTY, false));
+        assertWrong(0, one(1, false).differencesFrom(one(1, true), false, new Coverage()));
+        assertWrong(1, one(1, true).differencesFrom(one(1, false), false, new Coverage()));
+        assertWrong(1, one(2, true).differencesFrom(one(1, true), true, new Coverage()));
+        assertWrong(1, one(1, true).differencesFrom(EMPTY, false, new Coverage()));
+    }
+
+    @Test
+    void compactedRestoreKeepsTheLatestRecordOfAKey() {
+        PartitionContents lacking = new PartitionContents(0, 1, new TreeMap<>(), new TreeMap<>());
+        assertWrong(1, lacking.differencesFrom(one(1, true), true, new Coverage()));
+        assertWrong(0, one(1, true).differencesFrom(lacking, true, new Coverage()));
     }
 
     private void run(Request request, Response response) {

@@ -3,6 +3,7 @@ package dev.balsa.chaos.workload;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.client.TopicPartition;
 import dev.balsa.proto.v1.AcknowledgeType;
 import dev.balsa.proto.v1.Acknowledgement;
@@ -59,6 +60,15 @@ class QueueRulesTest {
     }
 
     @Test
+    void eachLostSessionExcusesOneSkippedCount() {
+        var losses = List.of(new DeliveryRules.Period(1_000, 1_500), new DeliveryRules.Period(9_000, 9_500));
+        var rules = new DeliveryRules(QUEUE, QueueLoad.DELIVERY_LIMIT, List.of(), losses, new Coverage());
+        assertEquals("", rules(rules.violations(List.of(delivered(0, 1, 0), delivered(0, 3, 2_000)))));
+        assertEquals("delivery count", rules(rules.violations(List.of(delivered(0, 1, 0), delivered(0, 4, 2_000)))));
+        assertEquals("delivery count", rules(rules.violations(List.of(delivered(0, 1, 2_000), delivered(0, 3, 4_000)))));
+    }
+
+    @Test
     void backoffDelaysTheRecordAndBlocksItsKey() {
         assertBreaks("short delay", ended(RELEASE), delivered(0, 2, 200));
         assertBreaks("", ended(RELEASE), delivered(0, 2, 300));
@@ -68,7 +78,7 @@ class QueueRulesTest {
     @Test
     void onlyAFailoverDuringADelayExcusesIt() {
         var misdated = List.of(new DeliveryRules.Period(0, 50), new DeliveryRules.Period(250, 300));
-        var rules = new DeliveryRules(QUEUE, QueueLoad.DELIVERY_LIMIT, misdated);
+        var rules = new DeliveryRules(QUEUE, QueueLoad.DELIVERY_LIMIT, misdated, List.of(), new Coverage());
         assertEquals("short delay", rules(rules.violations(List.of(ended(RELEASE), delivered(0, 2, 200)))));
         assertEquals("", rules(rules.violations(List.of(ended(RELEASE), delivered(0, 2, 260)))));
     }
@@ -161,7 +171,7 @@ class QueueRulesTest {
     private static void assertBreaks(String rules, QueueAttempt... attempts) {
         assertEquals(
                 rules,
-                rules(new DeliveryRules(QUEUE, QueueLoad.DELIVERY_LIMIT, List.of()).violations(List.of(attempts))));
+                rules(new DeliveryRules(QUEUE, QueueLoad.DELIVERY_LIMIT, List.of(), List.of(), new Coverage()).violations(List.of(attempts))));
     }
 
     private static String rules(List<String> violations) {

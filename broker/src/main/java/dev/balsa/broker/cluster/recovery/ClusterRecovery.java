@@ -187,7 +187,9 @@ public final class ClusterRecovery {
         if (cuts.stream().anyMatch(cut -> cut.isMissingFrom(earlier))) {
             return List.of(submit(new ControllerCommand.CutPartitions(cuts)));
         }
-        return cuts.isEmpty() || planner.haveCoordinatorsApplied(earlier.version()) ? restore(batch) : List.of();
+        // A recovered group coordinator must also know of the fence, at which it removes its members.
+        boolean isKnown = earlier.fenced().containsAll(lost) && planner.haveCoordinatorsApplied(earlier.version());
+        return isKnown ? restore(batch) : List.of();
     }
 
     private List<CompletableFuture<?>> restore(List<LostGroup> groups) {

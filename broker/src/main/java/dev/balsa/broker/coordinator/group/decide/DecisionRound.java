@@ -7,11 +7,14 @@ import dev.balsa.broker.coordinator.group.state.GroupRecord;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.MetadataSeen;
 import dev.balsa.broker.coordinator.group.state.GroupRecord.PartitionsChanged;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.coordinator.group.state.Member;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
+import dev.balsa.common.error.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -24,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class DecisionRound {
     private static final int MAX_SUBSCRIPTION_CHARS = 1 << 20;
 
+    /** Bounds the size of an entry that removes members after a forced recovery. */
+    private static final int MAX_REMOVED_MEMBERS = 1_000;
+
     private final MemberDecider members;
     private final ClassicDecider classic;
     private final OffsetDecider offsets;
@@ -35,6 +41,9 @@ public final class DecisionRound {
     private final GroupsState initial;
     private GroupsState state;
     private long subscriptionChars;
+
+    /** Whether members from before a forced recovery remain, which later rounds must remove first. */
+    private boolean hasStaleMembers;
 
     /**
      * @param state includes uncommitted records
@@ -50,6 +59,27 @@ public final class DecisionRound {
         this.quota = quota;
         this.catalog = catalog;
         this.nowMs = nowMs;
+        if (catalog.version().fencedDirectories() > state.metadataVersion().fencedDirectories()) {
+            removeStaleMembers();
+        }
+    }
+
+    /**
+     * A forced recovery may have lost the latest rebalances, and so restored owners that had already given up their
+     * partitions. Every member therefore has to join again.
+     */
+    private void removeStaleMembers() {
+        List<GroupRequest.RemoveMember> stale = state.groups().resident().stream()
+                .flatMap(group -> group.members().keySet().stream()
+                        .map(id -> new GroupRequest.RemoveMember(group.name(), id, "", "the cluster was recovered by force")))
+                .limit(MAX_REMOVED_MEMBERS + 1)
+                .toList();
+        hasStaleMembers = stale.size() > MAX_REMOVED_MEMBERS;
+        for (GroupRequest.RemoveMember removal : stale) {
+            Group group = Objects.requireNonNull(state.group(removal.group()));
+            Member member = Objects.requireNonNull(group.member(removal.memberId()));
+            apply(removal, MemberDecider.remove(group, member, GroupEvent.of(Cause.MEMBER_LEFT, member.profile(), removal.cause())));
+        }
     }
 
     /** Returns the state including this round's records so far. */
@@ -72,10 +102,19 @@ public final class DecisionRound {
      * @throws FailureException if the request is rejected; the round is unchanged
      */
     public Result add(GroupRequest request) throws FailureException {
+        if (hasStaleMembers) {
+            throw GroupErrors.failure(
+                    ErrorReason.THROTTLED, "the coordinator is resetting its groups after a forced recovery; retry");
+        }
         state = state.withResident(request.group());
         GroupType.check(state, request, catalog);
         Decision decision = decide(request);
         quota.check(state, request.group(), decision.records(), nowMs);
+        apply(request, decision);
+        return new Result(!decision.records().isEmpty(), decision.partFailures());
+    }
+
+    private void apply(GroupRequest request, Decision decision) {
         append(decision.records());
         GroupEvent reason = decision.rebalance();
         if (reason != null) {
@@ -87,8 +126,7 @@ public final class DecisionRound {
         } else if (decision.records().stream().anyMatch(PartitionsChanged.class::isInstance)) {
             reconcile(request.group());
         }
-        boolean writes = !decision.records().isEmpty();
-        return new Result(writes, decision.partFailures());
+        
     }
 
     /**
@@ -113,7 +151,7 @@ public final class DecisionRound {
             }
         }
         reasons.clear();
-        if (!records.isEmpty() && catalog.version().isAfter(state.metadataVersion())) {
+        if (!records.isEmpty() && !hasStaleMembers && catalog.version().isAfter(state.metadataVersion())) {
             append(List.of(new MetadataSeen(catalog.version())));
         }
     }

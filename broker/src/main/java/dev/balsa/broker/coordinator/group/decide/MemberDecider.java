@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles member joins, heartbeats, revocation acknowledgements, leaves and expiry. */
 final class MemberDecider {
+    /** The epochs that a join skips for each fenced directory, so that it reuses none that a recovery has lost. */
+    private static final long RECOVERY_EPOCH_GAP = 1 << 16;
+
     private final HeartbeatValidator validator;
     private final GroupSettings settings;
 
@@ -88,7 +91,7 @@ final class MemberDecider {
         if (known != null) {
             return rejoin(group, known, profile);
         }
-        long epoch = group.epoch() + 1;
+        long epoch = Math.max(group.epoch(), RECOVERY_EPOCH_GAP * catalog.version().fencedDirectories()) + 1;
         Member before = group.instance(heartbeat.instanceId());
         if (before != null) {
             if (heartbeat.isIncremental() && !before.away()) {
@@ -247,7 +250,7 @@ final class MemberDecider {
         return remove(group, member, GroupEvent.of(expire.cause(), member.profile(), expire.detail()));
     }
 
-    private static Decision remove(Group group, Member member, GroupEvent event) {
+    static Decision remove(Group group, Member member, GroupEvent event) {
         // The epoch of a classic group counts its generations.
         long epoch = group.classic() == null ? group.epoch() + 1 : group.epoch();
         GroupRecord removed = new MemberRemoved(group.name(), member.id(), epoch);

@@ -4,8 +4,8 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.group.ShareGroupApi;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.common.error.ErrorReason;
-import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * ClassicGroupClient}, and fetch nothing. A member's epoch must never decrease, and names one assignment. In a healthy
  * cluster, every partition must get a member and every member a partition.
  */
-final class SimulatedShareGroup {
-    private static final String INVARIANT = "share-group";
+final class ShareGroupWorkload implements Workload {
+    private static final Invariant INVARIANT = Invariant.SHARE_GROUP;
     private static final String GROUP = "share-members";
     private static final int REQUEST_BYTES = 100;
 
@@ -37,21 +37,28 @@ final class SimulatedShareGroup {
     private Phase phase = Phase.CHURN;
     private @Nullable String violation;
 
-    SimulatedShareGroup(SimulatedClientContext context, List<SimulatedMachine> machines) {
-        this.context = context;
-        this.machines = machines;
+    ShareGroupWorkload(SimulatedCluster cluster) {
+ this.context = cluster.context();
+ this.machines = cluster.machines();
         this.random = context.world().random(GROUP);
     }
 
-    void start() {
+    @Override
+ public void start() {
         for (int count = random.between(1, 5); count > 0; count--) {
             clients.add(new Client("member-" + count));
         }
         clients.forEach(Client::act);
     }
 
+    @Override
+    public void afterRollback() {
+        clients.forEach(client -> client.byEpoch.clear());
+    }
+
     /** Checks the assignment in the healthy cluster, and empties the group. */
-    void finish() {
+    @Override
+    public void stop() {
         Waiter waiter = new Waiter(context.world());
         phase = Phase.STAY;
         clients.forEach(client -> client.assigned = Set.of());
@@ -64,7 +71,7 @@ final class SimulatedShareGroup {
         waiter.until(
                 INVARIANT, () -> clients.stream().allMatch(client -> client.hasLeft), () -> "a member cannot leave");
         if (violation != null) {
-            throw new InvariantViolation(INVARIANT, violation);
+            throw INVARIANT.violation( violation);
         }
     }
 
@@ -125,8 +132,7 @@ final class SimulatedShareGroup {
             epoch = assignment.memberEpoch();
             assigned = assignment.partitions();
             // The partitions are withheld until the coordinator knows their queue.
-            if (!assigned.isEmpty()
-                    && (!byEpoch.computeIfAbsent(epoch, _ -> assigned).equals(assigned) || epoch < byEpoch.lastKey())) {
+            if (!assigned.isEmpty() && !context.workload().rollbacks().isActive() && (!byEpoch.computeIfAbsent(epoch, _ -> assigned).equals(assigned) || epoch < byEpoch.lastKey())) {
                 violation = id + " received " + assignment + " after " + byEpoch;
             }
         }

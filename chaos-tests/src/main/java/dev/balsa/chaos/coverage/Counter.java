@@ -1,0 +1,13 @@
+package dev.balsa.chaos.coverage;
+
+import java.util.Locale;
+
+/** Something that a {@link Coverage} counts. */
+public sealed interface Counter permits Coverage.Event, Invariant, Allowance {
+    String name();
+
+    /** Returns the name in reports. */
+    default String text() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}

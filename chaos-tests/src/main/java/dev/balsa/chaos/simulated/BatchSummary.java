@@ -1,0 +1,122 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.chaos.check.RunStatistics;
+import dev.balsa.chaos.check.RunStatistics.TransactionOutcomes;
+import dev.balsa.chaos.check.Verdict;
+import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.coverage.Invariant;
+import dev.balsa.simulation.Seeds;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The totals of a batch of seeds, and what each checker has checked in them. Not thread-safe. */
+public final class BatchSummary {
+    /** A random mix of this many seeds fails if a checker had nothing to check. */
+    public static final int SEEDS_FOR_ALL_CHECKERS = 40;
+
+    /** @param seeds the number of seeds that gave the checker something to check */
+    public record Checked(long checks, int seeds) {}
+
+    private final Map<String, Checked> checkers = new LinkedHashMap<>();
+    private final Coverage coverage = new Coverage();
+    private TransactionOutcomes transactions = new TransactionOutcomes(0, 0, 0);
+    private int seeds;
+    private int failed;
+    private long acknowledged;
+    private long returned;
+    private long faults;
+    private long simulatedMs;
+    private @Nullable SimulatedResult firstFailure;
+
+    private BatchSummary() {}
+
+    /**
+     * Runs the seeds {@code from, from + 1, ...}. The results do not depend on the number of threads.
+     *
+     * @param onResult receives each result in seed order, on the calling thread
+     */
+    public static BatchSummary run(long from, int seeds, int threads, SimulatedOptions options, Consumer<SimulatedResult> onResult)
+            throws InterruptedException {
+        BatchSummary summary = new BatchSummary();
+        Seeds.run(from, seeds, threads, seed -> SimulatedRun.run(seed, options), result -> {
+            onResult.accept(result);
+            summary.add(result);
+            return true;
+        });
+        return summary;
+    }
+
+    private void add(SimulatedResult result) {
+        RunStatistics statistics = result.checkResult().statistics();
+        seeds++;
+        acknowledged += statistics.recordsAcknowledged();
+        returned += statistics.recordsReturned();
+        faults += statistics.faultCount();
+        transactions = transactions.plus(statistics.transactions());
+        simulatedMs += result.simulatedMs();
+        coverage.add(result.coverage());
+        if (!result.passed() && failed++ == 0) {
+            firstFailure = result;
+        }
+        for (Verdict verdict : result.checkResult().verdicts()) {
+            addChecks(verdict.anomaly().text(), switch (verdict) {
+                case Verdict.Absent absent -> absent.checked();
+                case Verdict.Found found -> found.checked();
+                case Verdict.NotChecked _ -> 0;
+            });
+        }
+        for (Invariant invariant : Invariant.values()) {
+            addChecks(invariant.text(), result.coverage().get(invariant));
+        }
+    }
+
+    private void addChecks(String checker, long checks) {
+        checkers.merge(checker, new Checked(checks, checks > 0 ? 1 : 0), (sum, more) -> new Checked(sum.checks() + more.checks(), sum.seeds() + more.seeds()));
+    }
+
+    /** Returns the history's checkers and then the invariants, by name. */
+    public Map<String, Checked> checkers() {
+        return Collections.unmodifiableMap(checkers);
+    }
+
+    /** Returns the names of the checkers that had nothing to check. */
+    public List<String> unchecked() {
+        return checkers.entrySet().stream().filter(checker -> checker.getValue().checks() == 0).map(Map.Entry::getKey).toList();
+    }
+
+    public Coverage coverage() {
+        return coverage;
+    }
+
+    public int seeds() {
+        return seeds;
+    }
+
+    /** Returns the number of seeds that had a violation or were void. */
+    public int failed() {
+        return failed;
+    }
+
+    public long faults() {
+        return faults;
+    }
+
+    public long simulatedMs() {
+        return simulatedMs;
+    }
+
+    public Optional<SimulatedResult> firstFailure() {
+        return Optional.ofNullable(firstFailure);
+    }
+
+    @Override
+    public String toString() {
+        return String.format(Locale.ROOT, "%d seeds, %d violations, %,d records acknowledged, %,d returned, %,d faults, %s", seeds, failed, acknowledged, returned, faults, transactions);
+    }
+}

@@ -1,0 +1,37 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.chaos.coverage.Invariant;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.UUID;
+
+/** Gives the brokers an object store, and checks in the end that it holds only what is needed. */
+final class StoreWorkload implements Workload {
+    private final SimulatedCluster cluster;
+    private final Bucket bucket;
+
+    /** The ids of the topics that a broker knew during a rollback, which may have lost their creation. */
+    private final Set<UUID> rolledBackTopics = new HashSet<>();
+
+    StoreWorkload(SimulatedCluster cluster) {
+        this.cluster = cluster;
+        this.bucket = new Bucket(cluster.world().coverage());
+        for (SimulatedMachine machine : cluster.machines()) {
+            machine.connect(bucket);
+            machine.watchImages(image -> {
+                if (cluster.main().rollbacks().isActive()) {
+                    rolledBackTopics.addAll(image.tieredTopics());
+                    image.topics().values().forEach(topic -> rolledBackTopics.add(topic.id()));
+                }
+            });
+        }
+    }
+
+    @Override
+    public void check() {
+        Clients clients = new Clients(cluster.context());
+        BucketAudit audit = clients.start(process -> new BucketAudit(process, cluster.main(), bucket, cluster.machines(), rolledBackTopics), 1, 1).get();
+        cluster.waiter().until(Invariant.AT_REST, audit::isDone, audit::finding);
+        clients.stop();
+    }
+}

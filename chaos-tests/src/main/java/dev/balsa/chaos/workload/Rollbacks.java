@@ -1,0 +1,38 @@
+package dev.balsa.chaos.workload;
+
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/**
+ * The periods of a simulated run in which the cluster may lose what it acknowledges. Times are those of {@link
+ * ClientProcess#nowMs}. Thread-safe.
+ */
+public final class Rollbacks {
+    private static final long OPEN = Long.MAX_VALUE;
+
+    /** The end of each period by its start. */
+    private final NavigableMap<Long, Long> periods = new ConcurrentSkipListMap<>();
+
+    public void begin(long nowMs) {
+        periods.put(nowMs, OPEN);
+    }
+
+    public void end(long nowMs) {
+        periods.put(periods.lastKey(), nowMs);
+    }
+
+    public boolean isActive() {
+        return hasBegun() && periods.lastEntry().getValue() == OPEN;
+    }
+
+    public boolean hasBegun() {
+        return !periods.isEmpty();
+    }
+
+    /** Whether the outcome of an operation between these times, both inclusive, may have been lost. */
+    public boolean overlaps(long fromMs, long toMs) {
+        Map.Entry<Long, Long> period = periods.floorEntry(toMs);
+        return period != null && period.getValue() >= fromMs;
+    }
+}
