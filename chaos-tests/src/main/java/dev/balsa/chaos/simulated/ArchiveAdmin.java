@@ -38,23 +38,14 @@ final class ArchiveAdmin extends ScriptedClient {
                 .setTopic(oracle.topic())
                 .build();
         if (context.rollbacks().hasBegun()) {
-            switchOn(this::repeatDeletion);
+            // Its predecessor may have left tiering off.
+ switchOn(this::next);
         } else {
             next();
         }
     }
 
-    /** A rollback may have lost the latest deletions, so the operator repeats them, as the recovery command says. */
-    private void repeatDeletion() {
-        ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
-        request.addPartitionsBuilder().setTarget(target).setEarliest(true);
-        ask(FetchServiceGrpc.getListOffsetsMethod(), request.build(), response -> {
-            if (response.getOffsets(0).hasOffset()) {
-                coverage.allows(Allowance.RETURNED_RECORDS, response.getOffsets(0).getOffset() < oracle.deletedOffset());
-                trim(oracle.deletedOffset());
-            }
-        });
-    }
+    
 
     /** Stops once tiering is on. */
     void finish() {

@@ -9,6 +9,7 @@ import dev.balsa.testing.MemoryObjectStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +68,11 @@ final class Bucket {
         return copy;
     }
 
-    boolean isInBackup(String key) {
+    Set<String> deletedKeys() {
+ return Collections.unmodifiableSet(deleted);
+ }
+
+ boolean isInBackup(String key) {
         return manifests.values().stream().anyMatch(named -> named.contains(key));
     }
 

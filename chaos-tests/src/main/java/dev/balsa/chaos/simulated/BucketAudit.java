@@ -17,12 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Waits until the bucket holds only what topics and backups need, and the disks hold no closed tiered segment. */
 final class BucketAudit extends ScriptedClient {
-    private static final Pattern SEGMENT = Pattern.compile("clusters/[^/]+/topics/([^/]+)/(\\d+)/\\d+-(\\d+)-.*");
+    
 
     private final Bucket bucket;
     private final List<SimulatedMachine> machines;
@@ -102,12 +100,9 @@ final class BucketAudit extends ScriptedClient {
     }
 
     private static boolean isInLog(String key, MetadataImage image, List<ListedOffset> logStarts) {
-        Matcher parts = SEGMENT.matcher(key);
-        TopicImage topic = parts.matches() ? image.topic(UUID.fromString(parts.group(1))) : null;
-        return topic != null
-                && logStarts.stream()
-                        .anyMatch(start -> start.getTarget().getTopic().equals(topic.name())
-                                && start.getTarget().getPartition() == Integer.parseInt(parts.group(2))
-                                && start.getOffset() < Long.parseLong(parts.group(3)));
+        return SegmentObject.of(key, image).stream().anyMatch(object -> logStarts.stream()
+                .anyMatch(start -> start.getTarget().getTopic().equals(object.partition().topic())
+                        && start.getTarget().getPartition() == object.partition().partition()
+                        && start.getOffset() < object.nextOffset()));
     }
 }

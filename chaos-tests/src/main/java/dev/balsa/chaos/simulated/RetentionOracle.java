@@ -5,6 +5,7 @@ import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.workload.CompactionLoad;
 import dev.balsa.chaos.workload.Rollbacks;
+import dev.balsa.client.TopicPartition;
 import dev.balsa.simulation.engine.InvariantViolation;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,10 +129,7 @@ final class RetentionOracle {
         }
     }
 
-    /** Returns the offset below which an operator has asked to delete the records. */
-    long deletedOffset() {
-        return deletedOffset;
-    }
+    
 
     void onDeletionInvoked(long beforeOffset) {
         deletedOffset = Math.max(deletedOffset, beforeOffset);
@@ -175,7 +173,7 @@ final class RetentionOracle {
             long offset = entry.getKey();
             Write write = entry.getValue();
             Long value = values.get(offset);
-            boolean isDeleted = offset < deletedOffset || write.invokedMs <= deletedUntilMs;
+            boolean isDeleted = offset < deletedOffset || write.invokedMs <= deletedUntilMs || rollbacks.isDeletedAgain(new TopicPartition(topic, 0), offset);
             coverage.count(Invariant.RETENTION);
  if (value == null && !isDeleted && !mayBeGone(write, offset)) {
                 throw violation(

@@ -1,7 +1,9 @@
 package dev.balsa.chaos.workload;
 
+import dev.balsa.client.TopicPartition;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
@@ -13,6 +15,17 @@ public final class Rollbacks {
 
     /** The end of each period by its start. */
     private final NavigableMap<Long, Long> periods = new ConcurrentSkipListMap<>();
+
+    private final Map<TopicPartition, Long> deletedAgain = new ConcurrentHashMap<>();
+
+    /** Reports that an operator repeats a lost deletion of the records below this offset, which may be new ones by now. */
+    public void onDeletedAgain(TopicPartition partition, long offset) {
+        deletedAgain.merge(partition, offset, Math::max);
+    }
+
+    public boolean isDeletedAgain(TopicPartition partition, long offset) {
+        return offset < deletedAgain.getOrDefault(partition, 0L);
+    }
 
     public void begin(long nowMs) {
         periods.put(nowMs, OPEN);

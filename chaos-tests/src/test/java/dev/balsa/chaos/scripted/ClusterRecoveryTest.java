@@ -197,6 +197,25 @@ class ClusterRecoveryTest {
     }
 
     @Test
+    void survivorThatCountsOnARemovedVoterIsRecovered() {
+        cluster.start(4, 5);
+        cluster.awaitHealthy();
+        cluster.via(1).reassign("triple", 0, List.of(2, 3, 4));
+        cluster.awaitHealthy();
+        cluster.kill(3);
+        cluster.via(1).reassign("triple", 0, List.of(4, 5));
+        cluster.await("broker 2 has deleted its replica", () -> !cluster.broker(2).hasFile("topics/triple-0"));
+        cluster.kill(4, 5);
+        cluster.start(3);
+
+        cluster.via(1).recover(4, 5);
+
+        steps.replace(4, 5);
+        cluster.awaitHealthy();
+        assertRecords(1, "kept");
+    }
+
+    @Test
     void brokersOutliveAllControllersAndReplicas() {
         cluster.start(4, 5);
         cluster.awaitHealthy();

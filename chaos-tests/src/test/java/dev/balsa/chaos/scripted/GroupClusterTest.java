@@ -115,6 +115,26 @@ class GroupClusterTest {
     }
 
     @Test
+    void forcedRecoveryDoesNotRestoreAFormerOwner() {
+        GroupHeartbeatResponse former = join(1, "one");
+        commit("one", former.getMemberEpoch(), 0, 0);
+        cluster.awaitHealthy();
+        cluster.kill(3);
+        leave("one");
+        GroupHeartbeatResponse lost = join(1, "two");
+        assertEquals(List.of(0, 1, 2, 3), partitions(lost));
+        cluster.kill(1, 2);
+        cluster.start(3);
+        cluster.via(3).recover(1, 2);
+
+        assertEquals("UNKNOWN_MEMBER", failureOf(() -> commit("one", former.getMemberEpoch(), 0, 0)));
+        GroupHeartbeatResponse again = join(3, "two");
+        assertEquals(List.of(0, 1, 2, 3), partitions(again));
+        assertTrue(again.getMemberEpoch() > lost.getMemberEpoch() + 1_000, "no lost epoch is used again");
+        assertEquals(0, offset(0));
+    }
+
+    @Test
     void lagResetsListingAndRemoval() {
         for (int i = 0; i < 5; i++) {
             cluster.via(1).produce(TOPIC, 0, "letter " + i);

@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
@@ -56,7 +57,7 @@ final class RecoverCommand extends AdminCommand {
             printNextCommand(plan.unreachableBrokers());
         }
         terminal.result(Json.object(
-                Json.of("executed", execute),
+                Json.of("executed", execute, "sideEffects", sideEffects(plan)),
                 new RecoveryPlan(execute || plan.complete(), partitions, plan.unreachableBrokers())));
     }
 
@@ -74,7 +75,32 @@ final class RecoverCommand extends AdminCommand {
                     loss(partition));
         }
         table.lines().forEach(terminal::line);
+        terminal.line("");
+        terminal.line("Side effects:");
+        sideEffects(plan).forEach(effect -> terminal.line("- " + effect));
         blocker(plan).ifPresent(terminal::line);
+    }
+
+    /** Returns what a recovery cannot prevent, and the remedies. */
+    static List<String> sideEffects(RecoveryPlan plan) {
+        Set<String> topics = plan.partitions().stream()
+                .map(partition -> partition.partition().topic())
+                .collect(Collectors.toSet());
+        List<String> effects = new ArrayList<>();
+        if (!topics.isEmpty()) {
+            effects.add("All members of all consumer groups have to join again.");
+        }
+        if (topics.stream().anyMatch(topic -> !topic.startsWith("__"))) {
+            effects.add("New records reuse the offsets of lost ones. Restart the producers and consumers that kept running.");
+            effects.add("Records that were deleted shortly before the loss may return, and queues may deliver accepted records again. "
+                    + "Repeat recent deletions; a tiered topic may be unreadable at its start until you do.");
+        }
+        if (topics.contains("__metadata")) {
+            effects.add("Topics, users and ACLs that were deleted shortly before the loss may return. Delete them again.");
+            effects.add("With an object store, the cluster may delete no objects and take NO BACKUPS until you set object.store.takeover. "
+                    + "Run the command that `balsa cluster health` then shows.");
+        }
+        return effects;
     }
 
     private static String loss(RecoveryPlan.Partition partition) {

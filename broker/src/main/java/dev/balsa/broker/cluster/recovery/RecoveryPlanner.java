@@ -24,6 +24,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Decides from one round of inspections which groups have lost their majority and how to restore them. Deterministic,
@@ -153,8 +154,9 @@ final class RecoveryPlanner {
     }
 
     private Optional<LostGroup> planFromSurvivor(PartitionId name, List<Survivor> replicas) {
-        List<Integer> lostVoters = lostBrokers(
-                replicas.stream().flatMap(replica -> replica.voters().stream()).toList());
+        List<Integer> lostVoters = brokerIds(replicas.stream()
+                .flatMap(replica -> replica.voters().stream())
+                .filter(voter -> !canVote(voter, replicas)));
         if (lostVoters.isEmpty() || replicas.stream().anyMatch(replica -> canLead(replica, replicas))) {
             return Optional.empty();
         }
@@ -182,7 +184,7 @@ final class RecoveryPlanner {
      */
     private boolean canLead(Survivor candidate, List<Survivor> replicas) {
         List<ReplicaId> supporters = new ArrayList<>(candidate.voters());
-        supporters.removeIf(voter -> !isLive(voter));
+        supporters.removeIf(voter -> !canVote(voter, replicas));
         for (Survivor other : replicas) {
             // A partly restored replica is among the voters, but does not vote before it has the configuration.
             if (!candidate.leads() && (other.isBlank() || Survivor.BY_LOG.compare(other, candidate) > 0)) {
@@ -193,8 +195,20 @@ final class RecoveryPlanner {
                 && supporters.size() > candidate.voters().size() / 2;
     }
 
+    /**
+     * A survivor that lags may still count on a voter that a later reassignment has removed. That broker has deleted its
+     * replica, and does not create it again.
+     */
+    private boolean canVote(ReplicaId voter, List<Survivor> replicas) {
+        PartitionAssignment assignment = image.partition(replicas.getFirst().group());
+        return isLive(voter)
+                && (assignment == null
+                        || image.placedReplicas(assignment.partition()).contains(voter)
+                        || replicas.stream().anyMatch(replica -> replica.id().equals(voter)));
+    }
+
     private Optional<LostGroup> planEmpty(PartitionId name, PartitionImage partition, List<Survivor> replicas) {
-        List<Integer> lostVoters = lostBrokers(partition.replicas());
+        List<Integer> lostVoters = brokerIds(partition.replicas().stream().filter(voter -> !isLive(voter)));
         if (2 * lostVoters.size() < partition.replicas().size()) {
             // A new partition whose replicas are still being created.
             return Optional.empty();
@@ -271,9 +285,8 @@ final class RecoveryPlanner {
                 source.group(), source.id(), last, term, learners, restarts ? highestIndex + 1 : 0);
     }
 
-    private List<Integer> lostBrokers(List<ReplicaId> voters) {
-        return voters.stream()
-                .filter(voter -> !isLive(voter))
+    private static List<Integer> brokerIds(Stream<ReplicaId> voters) {
+ return voters
                 .map(ReplicaId::brokerId)
                 .distinct()
                 .sorted()

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.group.decide;
 
+import dev.balsa.broker.coordinator.group.assign.AssignmentInput.Topic;
 import dev.balsa.broker.coordinator.group.state.MetadataVersion;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.metadata.LogCut;
@@ -17,6 +18,7 @@ final class FixedTopics implements TopicCatalog {
     private final List<LogCut> cuts = new ArrayList<>();
     private long version = 1;
     private long lastId;
+    private int fencedDirectories;
 
     FixedTopics with(String name, int partitions) {
         Topic known = topics.get(name);
@@ -28,6 +30,10 @@ final class FixedTopics implements TopicCatalog {
     void remove(String name) {
         topics.remove(name);
         version++;
+    }
+
+    void fenceDirectory() {
+        fencedDirectories++;
     }
 
     /** Recovers every partition. */
@@ -47,7 +53,7 @@ final class FixedTopics implements TopicCatalog {
 
     @Override
     public MetadataVersion version() {
-        return new MetadataVersion(0, version);
+        return new MetadataVersion(fencedDirectories, version);
     }
 
     @Override

@@ -59,7 +59,7 @@ final class TestCoordinator {
         applyRound(round);
     }
 
-    private void applyRound(DecisionRound round) {
+    void applyRound(DecisionRound round) {
         round.finish();
         lastRecords = round.records();
         state = round.state();

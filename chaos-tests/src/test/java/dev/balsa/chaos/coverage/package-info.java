@@ -1,0 +1,4 @@
+@NullMarked
+package dev.balsa.chaos.coverage;
+
+import org.jspecify.annotations.NullMarked;
