@@ -29,7 +29,8 @@ final class SimulatedAdmin extends RawClient {
     private final List<SimulatedMachine> machines;
     private final List<Waiter> waiters = new ArrayList<>();
 
-    private Runnable healthListener = () -> {};
+    private boolean isRecovering;
+ private Runnable healthListener = () -> {};
 
     SimulatedAdmin(ClientProcess process, WorkloadContext context, List<SimulatedMachine> machines) {
         super(process, context);
@@ -128,6 +129,13 @@ final class SimulatedAdmin extends RawClient {
         }
         if (waiting.stream().anyMatch(Waiter::clearsQuarantine)) {
             diverged.forEach(problem -> machines.get(problem.getBrokerId() - 1).clearQuarantine());
+            // A divergence may be found only after the script's recovery, and then take a majority with it.
+            if (!isRecovering
+                    && machines.size() > 3
+                    && response.getProblemsList().stream().anyMatch(problem -> problem.getMessage().contains("balsa cluster recover"))) {
+                isRecovering = true;
+                recover(() -> isRecovering = false);
+            }
         }
         keepWaiting(
                 waiting,

@@ -65,7 +65,8 @@ class PlanTextTest {
             "45 at 30ms for 10ms store-outage all",
             "46 at 30ms for 10ms store-delay(500) all",
             "47 at 30ms for 10ms store-errors(10) one(1)",
-            "48 at 30ms for 10ms store-damage(10) one(1)");
+            "48 at 30ms for 10ms store-damage(10) one(1)",
+            "49 at 30ms for 10ms wipe-while-lagging one(1)");
 
     @Test
     void everyFaultAndTargetRoundTrips() throws PlanFormatException {
