@@ -70,6 +70,12 @@ public final class KafkaProgram implements Program {
     /** Whether a poll has revoked partitions in a rebalance that has not yet completed. */
     private boolean rebalancing;
 
+    /**
+     * Whether the last rebalance revoked partitions. Kafka's cooperative protocol then runs a second one, and a consumer
+     * that leaves during it reports its partitions as lost ({@code ConsumerCoordinator.onLeavePrepare}).
+     */
+    private boolean mayRebalanceAgain;
+
     public KafkaProgram(Broker broker) {
         this.broker = broker;
     }
@@ -280,6 +286,7 @@ public final class KafkaProgram implements Program {
     private final class Listener implements ConsumerRebalanceListener {
         @Override
         public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+            mayRebalanceAgain = rebalancing;
             rebalancing = false;
             partitions.forEach(partition -> listenerCalls.add("assigned " + partition));
         }
@@ -292,7 +299,7 @@ public final class KafkaProgram implements Program {
 
         @Override
         public void onPartitionsLost(Collection<TopicPartition> partitions) {
-            partitions.forEach(partition -> listenerCalls.add("lost " + partition));
+            partitions.forEach(partition -> listenerCalls.add((mayRebalanceAgain ? "revoked " : "lost ") + partition));
         }
     }
 
