@@ -32,6 +32,10 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>balsa-kafka</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>balsa-simulation</artifactId>
     </dependency>
     <dependency>

@@ -2,6 +2,8 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.http.listener.ListenerDependencies;
+import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.peer.CallChannels;
 import dev.balsa.broker.peer.transport.RaftChannels;
 import dev.balsa.broker.peer.transport.TransportSettings;
@@ -35,6 +37,9 @@ public interface BrokerNetwork extends AutoCloseable {
     ServerBuilder<?> clientListener(
             Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits)
             throws IOException;
+
+    /** @throws IOException if the Kafka listener is not installed, or the address cannot be bound */
+    ListenerExtension.Bound kafkaListener(Endpoint endpoint, ListenerDependencies dependencies) throws IOException;
 
     @Override
     void close();

@@ -2,6 +2,8 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.grpc.ClientListeners;
 import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.http.listener.ListenerDependencies;
+import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.peer.CallChannels;
 import dev.balsa.broker.peer.NettyCallChannels;
 import dev.balsa.broker.peer.transport.EventLoops;
@@ -15,6 +17,8 @@ import dev.balsa.common.net.ChannelSecurity;
 import dev.balsa.common.net.Endpoint;
 import io.grpc.ServerBuilder;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ServiceLoader;
 import java.util.concurrent.Executor;
 
 /** The production network: Netty sockets on one shared event loop group. */
@@ -56,6 +60,26 @@ record NettyNetwork(EventLoops loops, BrokerSecurity security) implements Broker
                         limits.connections(),
                         limits.callsPerConnection())
                 .fallbackHandlerRegistry(MisdirectedCalls.ofBrokers(security.wrongPorts()));
+    }
+
+    @Override
+    public ListenerExtension.Bound kafkaListener(Endpoint endpoint, ListenerDependencies dependencies)
+            throws IOException {
+        ListenerExtension extension =
+                ServiceLoader.load(ListenerExtension.class).findFirst().orElse(null);
+        if (extension == null) {
+            throw new IOException("kafka.listener is set, but the Kafka listener is not installed; add the balsa-kafka"
+                    + " jar to this broker's class path, or remove the option");
+        }
+        InetSocketAddress address = GrpcServers.address(endpoint);
+        try {
+            return extension.bind(address, loops, dependencies);
+        } catch (IOException e) {
+            throw new IOException(
+                    "cannot listen on kafka.listener=" + endpoint + ": " + e.getMessage()
+                            + "; stop the process that uses this address, or choose another one",
+                    e);
+        }
     }
 
     private ChannelSecurity peerChannels() {

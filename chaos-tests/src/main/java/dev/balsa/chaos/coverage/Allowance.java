@@ -17,7 +17,7 @@ public enum Allowance implements Counter {
     /** The order of a poll is not checked for a partition that is assigned, revoked or moved during it. */
     POLL_DURING_SEEK("A poll that overlaps a seek or a rebalance may return records from either position."),
 
-    /** A client without membership changes its group after a commit with an unknown outcome. */
+    /** After a commit with an unknown outcome, a non-member changes its group, and a Kafka member changes its id. */
     LATE_COMMIT("If its outcome is unknown, it may take effect after a later commit"),
 
     /** The records of a transaction are not adjacent in a partition. */

@@ -25,7 +25,9 @@ public enum Invariant implements Counter {
     QUEUES_DRAIN,
     QUIESCENCE,
     CLUSTER_RESTORE,
-    FOREIGN_OBJECT;
+    FOREIGN_OBJECT,
+    KAFKA_ERRORS,
+    KAFKA_PROGRESS;
 
     public InvariantViolation violation(String message) {
         return new InvariantViolation(text(), message);

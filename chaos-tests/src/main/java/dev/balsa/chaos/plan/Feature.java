@@ -49,7 +49,9 @@ public enum Feature {
     CLUSTER_RESTORE(0.4),
     QUEUES(0.3),
     /** The clients that the history lists pause for a fifth of their usual time. */
-    HIGH_RATE(0.04);
+    HIGH_RATE(0.04),
+    /** The brokers have a Kafka listener, and clients that use it. */
+    KAFKA(0.15);
 
     private final double probability;
 

@@ -1,6 +1,5 @@
 package dev.balsa.chaos.simulated;
 
-import dev.balsa.chaos.workload.ClientProcess;
 import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.simulation.engine.Randomness;
 import java.util.ArrayList;
@@ -21,7 +20,7 @@ final class Clients {
     }
 
     /** Starts a client that pauses for a time in this range before each turn. Returns its current incarnation. */
-    <C extends RawClient> Supplier<C> start(Function<ClientProcess, C> factory, long minPauseMs, long maxPauseMs) {
+    <C extends RawClient> Supplier<C> start(Function<? super SimulatedClientProcess, C> factory, long minPauseMs, long maxPauseMs) {
         Slot<C> slot = new Slot<>(factory, minPauseMs, maxPauseMs);
         slots.add(slot);
         slot.start();
@@ -59,13 +58,13 @@ final class Clients {
     }
 
     private final class Slot<C extends RawClient> {
-        private final Function<ClientProcess, C> factory;
+        private final Function<? super SimulatedClientProcess, C> factory;
         private final long minPauseMs;
         private final long maxPauseMs;
         private SimulatedClientProcess process = context.newProcess();
         private @Nullable C client;
 
-        Slot(Function<ClientProcess, C> factory, long minPauseMs, long maxPauseMs) {
+        Slot(Function<? super SimulatedClientProcess, C> factory, long minPauseMs, long maxPauseMs) {
             this.factory = factory;
             this.minPauseMs = minPauseMs;
             this.maxPauseMs = maxPauseMs;

@@ -13,6 +13,7 @@ final class Hosts {
     static final int FIRST_CLIENT = 100;
     static final int CLIENT_PORT = 9092;
     static final int PEER_PORT = 9192;
+    static final int KAFKA_PORT = 9392;
 
     private static final String PREFIX = "machine-";
 
@@ -24,6 +25,10 @@ final class Hosts {
 
     static String peerListener(int broker) {
         return PREFIX + broker + ":" + PEER_PORT;
+    }
+
+    static String kafkaListener(int broker) {
+        return PREFIX + broker + ":" + KAFKA_PORT;
     }
 
     static int ofEndpoint(String endpoint) {

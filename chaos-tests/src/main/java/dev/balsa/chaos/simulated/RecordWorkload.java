@@ -60,14 +60,19 @@ final class RecordWorkload implements Workload {
             maxPauseMs = Math.max(use.minPauseMs(), maxPauseMs / HIGH_RATE_FACTOR);
         }
         for (Function<ClientProcess, RawClient> factory : workload.clients(topics)) {
-            clients.start(
-                    process -> {
-                        topics.main().history().event(new HistoryEvent.Joined(process.number(), use.name()));
-                        return factory.apply(process);
-                    },
-                    use.minPauseMs(),
-                    maxPauseMs);
+            start(use.name(), factory, use.minPauseMs(), maxPauseMs);
         }
+    }
+
+    /** Starts a client that faults reach, and that is restarted and stopped with the others. */
+    void start(String name, Function<? super SimulatedClientProcess, RawClient> factory, long minPauseMs, long maxPauseMs) {
+        clients.start(
+                process -> {
+                    topics.main().history().event(new HistoryEvent.Joined(process.number(), name));
+                    return factory.apply(process);
+                },
+                minPauseMs,
+                maxPauseMs);
     }
 
     /** Returns the host numbers of the current clients. */
@@ -98,7 +103,7 @@ final class RecordWorkload implements Workload {
                 .map(partition -> readers.start(process -> new FinalReader(process, topics.main(), partition), 1, 1).get())
                 .toList();
         cluster.waiter().until(Invariant.LIVENESS, () -> all.stream().allMatch(FinalReader::isDrained), () -> "the final read is incomplete");
-        if (cluster.has(Feature.TRANSACTIONS) || cluster.has(Feature.BACKUPS)) {
+        if (cluster.has(Feature.TRANSACTIONS) || cluster.has(Feature.BACKUPS) || cluster.has(Feature.KAFKA)) {
             FinalCommittedReader committed = readers.start(
                     process -> new FinalCommittedReader(process, topics.main().withPartitions(partitions)), 1, 1).get();
             cluster.waiter().until(Invariant.LIVENESS, committed::isDone, () -> "the final read with read_committed is incomplete");

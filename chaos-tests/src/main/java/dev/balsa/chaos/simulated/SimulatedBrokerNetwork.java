@@ -1,12 +1,15 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.broker.grpc.limits.ClientConnections;
+import dev.balsa.broker.http.listener.ListenerDependencies;
+import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.peer.CallChannels;
 import dev.balsa.broker.peer.transport.RaftChannels;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.server.BrokerNetwork;
 import dev.balsa.common.net.Endpoint;
 import io.grpc.ServerBuilder;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +45,12 @@ record SimulatedBrokerNetwork(SimulatedNetwork network, SimulatedProcess process
     public ServerBuilder<?> clientListener(
             Endpoint endpoint, Executor executor, ClientConnections connections, ClientLimits limits) {
         return new SimulatedServer.Builder(network, process, endpoint.toString(), endpoint.port());
+    }
+
+    @Override
+    public ListenerExtension.Bound kafkaListener(Endpoint endpoint, ListenerDependencies dependencies)
+            throws IOException {
+        return SimulatedKafkaListener.bind(network, process, endpoint, dependencies);
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.balsa.chaos.workload.RawClient;
 import dev.balsa.simulation.engine.Randomness;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,6 +54,11 @@ final class SimulatedClientProcess implements ClientProcess {
     void crash() {
         process.die();
         context.network().onProcessDeath(process);
+    }
+
+    /** Returns a channel with a connection of its own. */
+    ManagedChannel connect(String endpoint) {
+        return new SimulatedChannel(context.network(), process, endpoint, TIMEOUTS);
     }
 
     int host() {

@@ -95,6 +95,7 @@ final class SimulatedMachine {
     private @Nullable FaultyStore objectStore;
     private boolean mayBeRolledBack;
     private boolean changesMembership;
+    private boolean hasKafkaListener;
     private final Map<String, String> extraOptions = new TreeMap<>();
     private int disruptions;
     private long earlierCopiedBytes;
@@ -213,6 +214,11 @@ final class SimulatedMachine {
     /** Balances leaders within a simulated run, and rejoins with an empty disk after a decommission. */
     void enableMembershipChanges() {
         changesMembership = true;
+    }
+
+    /** Opens the Kafka listener in the following starts. A twin of this machine has none. */
+    void enableKafkaListener() {
+        hasKafkaListener = true;
     }
 
     /** Adds broker options for the following starts. */
@@ -378,6 +384,7 @@ final class SimulatedMachine {
                         "1000"))
                 // With odd seeds, every saved producer, transactional id and empty group leaves the heap.
                 .overrides(Map.of("state.cache.bytes", world.seed() % 2 == 0 ? "0" : "1"))
+                .overrides(hasKafkaListener ? Map.of("kafka.listener", Hosts.kafkaListener(host())) : Map.of())
                 .overrides(extraOptions)
                 .read());
     }

@@ -25,6 +25,10 @@ record Workloads(RecordWorkload records, List<Workload> all) {
         RetentionWorkload retention = RetentionWorkload.isIn(cluster.features()) ? new RetentionWorkload(cluster) : null;
         QueueWorkload queues = cluster.has(Feature.QUEUES) ? new QueueWorkload(cluster, topics.queues()) : null;
         List<Workload> all = new ArrayList<>(List.of(records));
+        if (cluster.has(Feature.KAFKA)) {
+            // It waits for its clients before the other workload stops them.
+            all.addFirst(new KafkaWorkload(cluster, records));
+        }
         if (cluster.has(Feature.MEMBERSHIP)) {
             all.add(new MembershipWorkload(cluster));
         }

@@ -22,7 +22,9 @@ public final class FinalCommittedReader extends RawClient {
     public FinalCommittedReader(ClientProcess process, WorkloadContext context) {
         super(process, context);
         this.partitions = new ArrayDeque<>(context.partitions());
-        this.groups = new ArrayDeque<>(new TransactionLoad(context.group()).ids());
+        TransactionLoad load = new TransactionLoad(context.group());
+        this.groups = new ArrayDeque<>(load.ids());
+        groups.add(load.kafkaId());
     }
 
     public boolean isDone() {

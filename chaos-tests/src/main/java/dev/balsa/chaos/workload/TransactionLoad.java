@@ -37,7 +37,7 @@ public record TransactionLoad(String prefix) {
         return prefix + "-txn-library";
     }
 
-    /** Returns the id of the producer that uses kafka-clients. It commits no offsets. */
+    /** Returns the id of the producer that uses Kafka's protocol. No other producer takes it over. */
     String kafkaId() {
         return prefix + "-txn-kafka";
     }

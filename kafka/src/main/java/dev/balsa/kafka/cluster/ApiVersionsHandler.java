@@ -6,6 +6,7 @@ import dev.balsa.kafka.protocol.ClientSoftware;
 import dev.balsa.kafka.protocol.KafkaRequest;
 import java.util.Comparator;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -51,7 +52,7 @@ public final class ApiVersionsHandler {
                     .add(range(api.key(), api.key() == ApiKeys.PRODUCE ? 0 : api.minVersion(), api.maxVersion()));
         }
         response.apiKeys().sort(Comparator.comparingInt(ApiVersion::apiKey));
-        KafkaFeatures.LEVELS.forEach((name, level) -> {
+        new TreeMap<>(KafkaFeatures.LEVELS).forEach((name, level) -> {
             response.supportedFeatures()
                     .add(new SupportedFeatureKey()
                             .setName(name)

@@ -14,6 +14,7 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.BrokerNotAvailableException;
@@ -62,13 +63,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private boolean disconnected;
     private boolean discarding;
 
-    Connection(Channel channel, ListenerDependencies dependencies, ApiTable apis) {
+    Connection(Channel channel, ScheduledExecutorService loop, ListenerDependencies dependencies, ApiTable apis) {
         this.channel = channel;
         this.dependencies = dependencies;
         this.apis = apis;
         var shares = new ClientMemory.Shares();
         context = new ConnectionContext(
-                channel, dependencies, new MemoryAccount(dependencies.memory(), shares), this::close);
+                channel, loop, dependencies, new MemoryAccount(dependencies.memory(), shares), this::close);
         login = context.login();
         frames = new FrameReader(() -> new MemoryAccount(dependencies.memory(), shares), login);
         maxFrameBytes = dependencies.memory().maxBatchBytes() + ENVELOPE_BYTES;
@@ -318,7 +319,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void retryLater() {
         if (!retryScheduled) {
             retryScheduled = true;
-            var _ = channel.eventLoop()
+            var _ = context.loop()
                     .schedule(
                             () -> {
                                 retryScheduled = false;

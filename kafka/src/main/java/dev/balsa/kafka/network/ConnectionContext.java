@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** The view that handlers have of a connection. */
 final class ConnectionContext implements KafkaConnection {
     private final Channel channel;
+    private final ScheduledExecutorService loop;
     private final @Nullable SslHandler tls;
     private final String clientHost;
     private final MemoryAccount memory;
@@ -35,7 +36,12 @@ final class ConnectionContext implements KafkaConnection {
 
     /** @param closer closes the connection for a reason; called on the event loop */
     ConnectionContext(
-            Channel channel, ListenerDependencies dependencies, MemoryAccount memory, Consumer<String> closer) {
+            Channel channel,
+            ScheduledExecutorService loop,
+            ListenerDependencies dependencies,
+            MemoryAccount memory,
+            Consumer<String> closer) {
+        this.loop = loop;
         this.channel = channel;
         this.clientHost = channel.remoteAddress() instanceof InetSocketAddress address
                 ? address.getAddress().getHostAddress()
@@ -76,7 +82,7 @@ final class ConnectionContext implements KafkaConnection {
 
     @Override
     public ScheduledExecutorService loop() {
-        return channel.eventLoop();
+        return loop;
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.balsa.broker.api.memory.ConnectionBudget;
 import dev.balsa.broker.http.listener.ListenerDependencies;
 import dev.balsa.broker.http.listener.ListenerExtension;
 import dev.balsa.broker.metadata.BrokerRegistration;
+import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.broker.security.BrokerTls;
 import dev.balsa.broker.security.WrongPortLog;
 import dev.balsa.kafka.protocol.ApiTable;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -55,12 +57,14 @@ public final class KafkaServer implements ListenerExtension.Bound {
      * @param loader is called in the background, since loading the codec would delay the broker's start or an event
      *     loop
      */
-    public KafkaServer(ListenerDependencies dependencies, Supplier<ApiTable> loader) throws IOException {
+    public KafkaServer(
+            InetSocketAddress address, EventLoops loops, ListenerDependencies dependencies, Supplier<ApiTable> loader)
+            throws IOException {
         this.dependencies = dependencies;
         this.loader = loader;
         ChannelFuture bound = new ServerBootstrap()
-                .group(dependencies.loops().group())
-                .channel(dependencies.loops().serverType())
+                .group(loops.group())
+                .channel(loops.serverType())
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.AUTO_READ, false)
                 .childOption(ChannelOption.TCP_NODELAY, true)
@@ -72,7 +76,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
                         accept(channel);
                     }
                 })
-                .bind(dependencies.address())
+                .bind(address)
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
             throw new IOException(bound.cause().getMessage(), bound.cause());
@@ -114,7 +118,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
     private void accept(Channel channel) {
         channels.add(channel);
         var _ = channel.closeFuture().addListener(_ -> channels.remove(channel));
-        if (closed || !isAdvertised()) {
+        if (closed || !isAdvertised(dependencies)) {
             var _ = channel.close();
             return;
         }
@@ -139,7 +143,7 @@ public final class KafkaServer implements ListenerExtension.Bound {
             channel.pipeline().addLast(tls.kafkaListenerContext().newHandler(PooledByteBufAllocator.DEFAULT));
         }
         channel.pipeline().addLast(wrongPorts.handler(WrongPortLog.Listener.KAFKA, false));
-        channel.pipeline().addLast(new Connection(channel, dependencies, table));
+        channel.pipeline().addLast(new Connection(channel, channel.eventLoop(), dependencies, table));
         channel.config()
                 .setAllocator(PooledByteBufAllocator.DEFAULT)
                 .setRecvByteBufAllocator(
@@ -147,8 +151,18 @@ public final class KafkaServer implements ListenerExtension.Bound {
                 .setAutoRead(true);
     }
 
+    /** Implements {@code KafkaListener.embedded}. */
+    public static void serveEmbedded(
+            Channel channel, ScheduledExecutorService loop, ListenerDependencies dependencies, ApiTable table) {
+        if (isAdvertised(dependencies)) {
+            channel.pipeline().addLast(new Connection(channel, loop, dependencies, table));
+        } else {
+            var _ = channel.close();
+        }
+    }
+
     /** A broker that does not know its own registration would report an empty cluster. Clients try another broker. */
-    private boolean isAdvertised() {
+    private static boolean isAdvertised(ListenerDependencies dependencies) {
         MetadataApi metadata = dependencies.api().metadata();
         BrokerRegistration self = metadata.broker(dependencies.api().identity().brokerId());
         return self != null && !self.kafkaEndpoint().isEmpty();

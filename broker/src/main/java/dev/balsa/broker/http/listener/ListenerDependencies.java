@@ -4,24 +4,19 @@ import dev.balsa.broker.api.BrokerApi;
 import dev.balsa.broker.api.RequestObserver;
 import dev.balsa.broker.api.memory.ClientMemory;
 import dev.balsa.broker.api.memory.ConnectionBudget;
-import dev.balsa.broker.peer.transport.EventLoops;
 import dev.balsa.broker.security.BrokerSecurity;
-import java.net.InetSocketAddress;
 import java.util.function.BooleanSupplier;
 
 /**
  * The parts of a broker that a {@link ListenerExtension} uses.
  *
  * @param memory shared with the gRPC listener, as is {@code connections}
- * @param loops shared with the gRPC listener and with Raft traffic, so they must never block
  * @param isPaused whether an injected fault forbids starting requests
  */
 public record ListenerDependencies(
-        InetSocketAddress address,
         BrokerApi api,
         BrokerSecurity security,
         ClientMemory memory,
         RequestObserver observer,
-        EventLoops loops,
         ConnectionBudget connections,
         BooleanSupplier isPaused) {}

@@ -1,6 +1,8 @@
 package dev.balsa.broker.http.listener;
 
+import dev.balsa.broker.peer.transport.EventLoops;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 
 /** Serves {@code kafka.listener}. Found with {@link java.util.ServiceLoader}, and only if that option is set. */
 public interface ListenerExtension {
@@ -13,6 +15,9 @@ public interface ListenerExtension {
         void close();
     }
 
-    /** @throws IOException if the address cannot be bound */
-    Bound bind(ListenerDependencies dependencies) throws IOException;
+    /**
+     * @param loops shared with the gRPC listener and with Raft traffic, so they must never block
+     * @throws IOException if the address cannot be bound
+     */
+    Bound bind(InetSocketAddress address, EventLoops loops, ListenerDependencies dependencies) throws IOException;
 }
