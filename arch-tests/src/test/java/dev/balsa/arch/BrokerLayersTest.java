@@ -44,7 +44,7 @@ class BrokerLayersTest {
             List.of("metadata"),
             List.of("security"),
             List.of("limit", "objectstore"),
-            List.of("config", "error", "fault"));
+            List.of("config", "coverage", "error", "fault"));
 
     @Test
     void everyPackageIsInALayer() {

@@ -1,5 +1,7 @@
 package dev.balsa.broker.bootstrap;
 
+import dev.balsa.broker.coverage.RareBranch;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.replication.time.MajorityClock;
 import dev.balsa.proto.internal.v1.NodeState;
 import java.io.IOException;
@@ -18,6 +20,7 @@ public final class ClockExchange implements Discovery {
 
     private final Discovery probes;
     private final MajorityClock clock;
+    private final RareBranches branches;
     private final Supplier<Set<Integer>> nodeIds;
 
     /** The prober builds no request for a peer while one is in flight. */
@@ -26,9 +29,10 @@ public final class ClockExchange implements Discovery {
     private long updatedMs;
 
     /** @param nodeIds supplies the nodes whose clocks count, including this one */
-    public ClockExchange(Discovery probes, MajorityClock clock, Supplier<Set<Integer>> nodeIds) {
+    public ClockExchange(Discovery probes, MajorityClock clock, Supplier<Set<Integer>> nodeIds, RareBranches branches) {
         this.probes = probes;
         this.clock = clock;
+        this.branches = branches;
         this.nodeIds = nodeIds;
     }
 
@@ -43,6 +47,9 @@ public final class ClockExchange implements Discovery {
     public void update() {
         updatedMs = clock.monotonicMs();
         clock.update(nodeIds.get());
+        if (clock.status().jumpMs() != 0) {
+            branches.mark(RareBranch.CLOCK_JUMP_IN_DOUBT);
+        }
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition;
 
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.partition.compaction.LogCleaner;
 import dev.balsa.broker.partition.fetch.ReadPools;
 import dev.balsa.broker.partition.produce.ProducePolicy;
@@ -27,4 +28,5 @@ public record PartitionDependencies(
         RetentionDependencies retention,
         LogCleaner cleaner,
         UploadQueue uploads,
-        QueueDependencies queues) {}
+        QueueDependencies queues,
+        RareBranches branches) {}

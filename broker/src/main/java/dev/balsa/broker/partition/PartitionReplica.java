@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition;
 
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.CleanupPolicy;
@@ -150,7 +151,8 @@ public final class PartitionReplica implements TransactionParticipant {
                 (deadlineNanos, found, failed) ->
                         reads.awaitBarrier(deadlineNanos, () -> found.accept(reads.highWatermark()), failed),
                 budgets,
-                abortedMemory);
+                abortedMemory,
+                dependencies.branches());
         this.saver = new ProducerStateSaver(
                 group.id(), producers, dependencies.producerStates(), budgets.producers(), group::execute);
         this.reassignment =
@@ -167,7 +169,8 @@ public final class PartitionReplica implements TransactionParticipant {
                 dependencies.clock(),
                 dependencies.coldReads().general(),
                 dependencies.retention(),
-                dependencies.queues());
+                dependencies.queues(),
+                dependencies.branches());
         this.lostQueues = new LostQueueState(queueHost, producers, log);
         this.queues = new QueuePath(queueHost, lostQueues);
         this.deletion = new RecordDeletion(reads, control);
@@ -629,6 +632,7 @@ public final class PartitionReplica implements TransactionParticipant {
 
         @Override
         public void onSnapshotInstalled(SnapshotMetadata snapshot) {
+            dependencies.branches().mark(RareBranch.PRODUCER_SNAPSHOT_INSTALLED);
             produces.onSnapshotInstalled(snapshots.takeInstalled());
             saver.onSnapshotInstalled();
             tiering.onStateReplaced();

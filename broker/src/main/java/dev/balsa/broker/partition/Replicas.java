@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition;
 
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.PartitionSettings;
 import dev.balsa.broker.partition.produce.PartitionBudgets;
@@ -43,6 +44,9 @@ public final class Replicas {
     public PartitionReplica start(PartitionLog log, PartitionSettings settings, RaftSettings raft) throws IOException {
         RaftGroupId group = log.descriptor().group();
         ProducerStateStore.Saved saved = dependencies.producerStates().load(group);
+        if (saved.appliedIndex() == 0 && log.storedIndex() > 0) {
+            dependencies.branches().mark(RareBranch.PRODUCER_STATE_REBUILT);
+        }
         // Reads find only entries that were applied or are in segments, so replay any in between.
         long appliedIndex = Math.min(saved.appliedIndex(), log.storedIndex());
         // Pin first: once the group runs, the store may delete segments below the log start.

@@ -2,6 +2,7 @@ package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.BrokerIdentity;
 import dev.balsa.broker.config.ControllerVoter;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.peer.BrokerChannels;
 import dev.balsa.broker.peer.EndpointChannels;
@@ -34,6 +35,10 @@ record BrokerContext(
 
     MonotonicClock clock() {
         return dependencies().clock();
+    }
+
+    RareBranches branches() {
+        return dependencies().platform().branches();
     }
 
     /** The cluster's most likely time, for timestamps that clients and operators see. */

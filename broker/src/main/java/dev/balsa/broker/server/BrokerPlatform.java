@@ -1,6 +1,7 @@
 package dev.balsa.broker.server;
 
 import dev.balsa.broker.api.intercept.RequestInterceptor;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.log.LogDirectories;
@@ -63,6 +64,11 @@ public interface BrokerPlatform {
     /** Sees and disturbs client requests if fault injection is enabled. */
     default Optional<RequestInterceptor> interceptor() {
         return Optional.empty();
+    }
+
+    /** Learns which rare branches run. */
+    default RareBranches branches() {
+        return RareBranches.NONE;
     }
 
     /** Ends the broker at once, with the exit code of SIGKILL if it has a process of its own. */

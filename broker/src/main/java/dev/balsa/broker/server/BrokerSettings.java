@@ -11,6 +11,7 @@ import dev.balsa.broker.config.ProcessRole;
 import dev.balsa.broker.controller.ControllerSettings;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.metadata.BrokerCapacity;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.TopicDefaults;
@@ -402,13 +403,15 @@ public final class BrokerSettings {
 
     /** @param metadata supplies the topic configurations */
     RetentionDependencies retention(
-            ClusterClock clock, MetadataSource metadata, TopicDefaultsCache topicDefaults, MetadataBarrier barrier) {
+            ClusterClock clock, MetadataSource metadata, TopicDefaultsCache topicDefaults, MetadataBarrier barrier,
+            RareBranches branches) {
         RetentionSettings defaults = RetentionSettings.DEFAULT;
         return new RetentionDependencies(
                 new RetentionSettings(config.get(BrokerKeys.RETENTION_CHECK_INTERVAL_MS), defaults.maxPinnedBytes()),
                 clock,
                 new TopicPolicies(metadata, topicDefaults, metadataRetention())::of,
-                barrier::await);
+                barrier::await,
+                branches);
     }
 
     /** The cleaner stops before the free space would make a data directory read-only. */

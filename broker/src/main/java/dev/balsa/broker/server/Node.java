@@ -8,6 +8,7 @@ import dev.balsa.broker.bootstrap.RollbackDetector;
 import dev.balsa.broker.cluster.recovery.DirectoryFence;
 import dev.balsa.broker.config.BrokerKeys;
 import dev.balsa.broker.config.ConfigException;
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.peer.transport.DiscoveryService;
 import dev.balsa.broker.peer.transport.TransportSettings;
 import dev.balsa.broker.security.BrokerSecurity;
@@ -399,6 +400,7 @@ public final class Node implements AutoCloseable {
     }
 
     private void quarantine(Membership current, Eviction eviction) throws IOException, ConfigException {
+        dependencies.platform().branches().mark(RareBranch.DIRECTORY_QUARANTINED);
         LOG.warn(
                 "{}. Moving the contents of {} to quarantine/ there and rejoining as a new replica",
                 eviction.reason(),

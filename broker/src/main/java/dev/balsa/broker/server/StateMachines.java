@@ -118,7 +118,7 @@ final class StateMachines {
         metadataBarrier = new MetadataBarrier(metadata, context.clock());
         topicDefaults = settings.topicDefaults(context.brokerId());
 
-        retention = settings.retention(context.clusterClock(), metadata, topicDefaults, metadataBarrier);
+        retention = settings.retention(context.clusterClock(), metadata, topicDefaults, metadataBarrier, context.branches());
         producers = new StoredProducers(
                 storage.state(), storage.snapshots(), context.threads().state(), context.fatal());
         reassignments = new ReassignmentReporter(metadata, settings.leaderBalancingDelay());
@@ -238,7 +238,8 @@ final class StateMachines {
                 cleaner,
                 uploads,
                 new QueueDependencies(
-                        new MetadataQueuePolicies(metadata), letter -> deadLetters.write(letter), queueMemory));
+                        new MetadataQueuePolicies(metadata), letter -> deadLetters.write(letter), queueMemory),
+                context.branches());
     }
 
     private LogCleaner startCleaner() {
@@ -269,7 +270,8 @@ final class StateMachines {
                 leaderships::observe,
                 reassignments::of,
                 retention,
-                context.fatal());
+                context.fatal(),
+                context.branches());
     }
 
     private TransactionDependencies transactionDependencies(TransactionSettings limits) {
@@ -284,7 +286,8 @@ final class StateMachines {
                 leaderships::observe,
                 reassignments::of,
                 retention,
-                context.fatal());
+                context.fatal(),
+                context.branches());
     }
 
     private LifecycleDependencies lifecycleDependencies() {

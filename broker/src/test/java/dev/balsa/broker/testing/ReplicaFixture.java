@@ -1,5 +1,6 @@
 package dev.balsa.broker.testing;
 
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.PartitionDependencies;
 import dev.balsa.broker.partition.PartitionReplica;
@@ -126,7 +127,8 @@ public final class ReplicaFixture {
                 retention.dependencies(clock),
                 TestRetention.idleCleaner(),
                 TestRetention.noUploads(),
-                new QueueDependencies((_, _) -> queues, letter -> deadLetters.write(letter), queueMemory));
+                new QueueDependencies((_, _) -> queues, letter -> deadLetters.write(letter), queueMemory),
+                RareBranches.NONE);
         replicas = new Replicas(host, dependencies, budgets);
         FakeLog log = new FakeLog(descriptor(new RaftGroupId(1), "orders", 0));
         log.store(stored);

@@ -1,5 +1,6 @@
 package dev.balsa.broker.testing;
 
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.objectstore.NoObjectStorage;
 import dev.balsa.broker.objectstore.ObjectKeys;
 import dev.balsa.broker.partition.compaction.CleanerSettings;
@@ -33,7 +34,7 @@ public final class TestRetention {
     }
 
     public RetentionDependencies dependencies(ManualClock clock) {
-        return new RetentionDependencies(SETTINGS, clock, group -> () -> policy, () -> barrier);
+        return new RetentionDependencies(SETTINGS, clock, group -> () -> policy, () -> barrier, RareBranches.NONE);
     }
 
     public static UploadQueue noUploads() {

@@ -83,10 +83,17 @@ final class ClusterSimulator {
         if (isVoid) {
             terminal.line("The batch fails, because these checkers prove nothing. Run more seeds, or repair the workload that feeds them.");
         }
+        if (!summary.unreached().isEmpty()) {
+            terminal.line("never reached: " + String.join(", ", summary.unreached()));
+            if (options.drawsOthers() && seeds >= BatchSummary.SEEDS_FOR_ALL_BRANCHES && !summary.hasReachedRequiredBranches()) {
+                terminal.line("The batch fails, because these branches are untested. Repair the fault or workload that leads there.");
+                isVoid = true;
+            }
+        }
         Optional<SimulatedResult> failing = summary.firstFailure();
         boolean passed = failing.isEmpty() && !isVoid;
         terminal.result(Json.object(
-                Json.of("checkers", summary.checkers(), "allowances", counts(summary, Allowance.values())),
+                Json.of("checkers", summary.checkers(), "branches", summary.branches(), "allowances", counts(summary, Allowance.values())),
                 new SimulationReport.Totals(passed, summary.seeds(), summary.failed(), summary.simulatedMs(), summary.faults(), failing.map(SimulatedResult::seed).orElse(null))));
         failing.ifPresent(this::explain);
         return passed ? ExitCode.OK : ExitCode.FAILED;
@@ -96,6 +103,9 @@ final class ClusterSimulator {
         Table checkers = new Table("CHECKER", "CHECKS", "SEEDS");
         summary.checkers().forEach((name, checked) -> checkers.row(name, checked.checks(), checked.seeds()));
         print(checkers);
+        Table branches = new Table("RARE BRANCH", "COUNT", "SEEDS");
+        summary.branches().forEach((name, reached) -> branches.row(name, reached.checks(), reached.seeds()));
+        print(branches);
         printCounts("ALLOWANCE", counts(summary, Allowance.values()));
         printCounts("EVENT", counts(summary, Coverage.Event.values()));
     }

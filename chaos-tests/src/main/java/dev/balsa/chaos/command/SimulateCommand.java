@@ -60,7 +60,8 @@ final class SimulateCommand implements Callable<Integer> {
             defaultValue = "100",
             description = "Number of seeds (default: ${DEFAULT-VALUE}). A run of " + RunSummary.SEEDS_FOR_ALL_RARE_STATES
                     + " or more fails unless it reaches every rare state. With --cluster, a random mix of "
-                    + BatchSummary.SEEDS_FOR_ALL_CHECKERS + " or more fails if a checker had nothing to check.")
+                    + BatchSummary.SEEDS_FOR_ALL_CHECKERS + " or more fails if a checker had nothing to check, and one of "
+                    + BatchSummary.SEEDS_FOR_ALL_BRANCHES + " or more unless it reaches the rare branches.")
     private int seeds;
 
     @Option(

@@ -3,7 +3,7 @@ package dev.balsa.chaos.coverage;
 import java.util.Locale;
 
 /** Something that a {@link Coverage} counts. */
-public sealed interface Counter permits Coverage.Event, Invariant, Allowance {
+public sealed interface Counter permits Coverage.Event, Invariant, Allowance, Reached {
     String name();
 
     /** Returns the name in reports. */

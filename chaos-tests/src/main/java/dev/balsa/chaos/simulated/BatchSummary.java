@@ -1,10 +1,12 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.chaos.check.RunStatistics;
 import dev.balsa.chaos.check.RunStatistics.TransactionOutcomes;
 import dev.balsa.chaos.check.Verdict;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
+import dev.balsa.chaos.coverage.Reached;
 import dev.balsa.simulation.Seeds;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -20,10 +22,17 @@ public final class BatchSummary {
     /** A random mix of this many seeds fails if a checker had nothing to check. */
     public static final int SEEDS_FOR_ALL_CHECKERS = 40;
 
+    /** A random mix of this many seeds fails if no broker reached one of the rare branches. */
+    public static final int SEEDS_FOR_ALL_BRANCHES = 250;
+
+    /** Too few seeds reach these branches for a batch to require them. A scripted scenario asserts each. */
+    private static final List<String> SCRIPTED_BRANCHES = List.of(new Reached(RareBranch.ORPHANED_TRANSACTION_ABORTED).text());
+
     /** @param seeds the number of seeds that gave the checker something to check */
     public record Checked(long checks, int seeds) {}
 
     private final Map<String, Checked> checkers = new LinkedHashMap<>();
+    private final Map<String, Checked> branches = new LinkedHashMap<>();
     private final Coverage coverage = new Coverage();
     private TransactionOutcomes transactions = new TransactionOutcomes(0, 0, 0);
     private int seeds;
@@ -65,19 +74,23 @@ public final class BatchSummary {
             firstFailure = result;
         }
         for (Verdict verdict : result.checkResult().verdicts()) {
-            addChecks(verdict.anomaly().text(), switch (verdict) {
+            add(checkers, verdict.anomaly().text(), switch (verdict) {
                 case Verdict.Absent absent -> absent.checked();
                 case Verdict.Found found -> found.checked();
                 case Verdict.NotChecked _ -> 0;
             });
         }
         for (Invariant invariant : Invariant.values()) {
-            addChecks(invariant.text(), result.coverage().get(invariant));
+            add(checkers, invariant.text(), result.coverage().get(invariant));
+        }
+        for (RareBranch branch : RareBranch.values()) {
+            Reached reached = new Reached(branch);
+            add(branches, reached.text(), result.coverage().get(reached));
         }
     }
 
-    private void addChecks(String checker, long checks) {
-        checkers.merge(checker, new Checked(checks, checks > 0 ? 1 : 0), (sum, more) -> new Checked(sum.checks() + more.checks(), sum.seeds() + more.seeds()));
+    private static void add(Map<String, Checked> totals, String name, long checks) {
+        totals.merge(name, new Checked(checks, checks > 0 ? 1 : 0), (sum, more) -> new Checked(sum.checks() + more.checks(), sum.seeds() + more.seeds()));
     }
 
     /** Returns the history's checkers and then the invariants, by name. */
@@ -87,7 +100,26 @@ public final class BatchSummary {
 
     /** Returns the names of the checkers that had nothing to check. */
     public List<String> unchecked() {
-        return checkers.entrySet().stream().filter(checker -> checker.getValue().checks() == 0).map(Map.Entry::getKey).toList();
+        return namesWithZero(checkers);
+    }
+
+    /** Returns how often, and in how many seeds, each rare branch ran. */
+    public Map<String, Checked> branches() {
+        return Collections.unmodifiableMap(branches);
+    }
+
+    /** Returns the names of the rare branches that never ran. */
+    public List<String> unreached() {
+        return namesWithZero(branches);
+    }
+
+    /** Whether every branch ran that a long random mix has to reach. */
+    public boolean hasReachedRequiredBranches() {
+        return SCRIPTED_BRANCHES.containsAll(unreached());
+    }
+
+    private static List<String> namesWithZero(Map<String, Checked> totals) {
+        return totals.entrySet().stream().filter(total -> total.getValue().checks() == 0).map(Map.Entry::getKey).toList();
     }
 
     public Coverage coverage() {

@@ -1,10 +1,12 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.server.BrokerNetwork;
 import dev.balsa.broker.server.BrokerPlatform;
 import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.coverage.Reached;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
 import dev.balsa.log.SegmentSettings;
@@ -113,6 +115,11 @@ final class SimulatedPlatform implements BrokerPlatform {
     @Override
     public Optional<ObjectStore> objectStore() {
         return Optional.ofNullable(store);
+    }
+
+    @Override
+    public RareBranches branches() {
+        return branch -> world.coverage().count(new Reached(branch));
     }
 
     @Override

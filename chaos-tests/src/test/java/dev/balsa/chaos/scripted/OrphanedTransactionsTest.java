@@ -3,6 +3,7 @@ package dev.balsa.chaos.scripted;
 import static dev.balsa.chaos.simulated.BlockingClient.partition;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.FindCoordinatorRequest;
 import dev.balsa.proto.v1.FindTransactionCoordinatorRequest;
@@ -35,6 +36,7 @@ class OrphanedTransactionsTest {
 
         assertEquals(List.of(), client.readCommitted(partition("t", 1)));
         assertEquals(-1, client.stableOffset(group, partition("t", 1)));
+        cluster.assertReached(RareBranch.ORPHANED_TRANSACTION_ABORTED);
         client.end(surviving, true);
         assertEquals(List.of("v"), client.readCommitted(partition("t", 0)));
         assertEquals(1, client.stableOffset(group, partition("t", 0)));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.TextFormat;
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.Delivery;
 import dev.balsa.proto.v1.FetchServiceGrpc;
@@ -187,6 +188,7 @@ class QueueDeliveryTest {
         awaitProblem("sizes", "max.message.bytes", 2);
         calls.setOption("TOPIC", "sizes-dead", "max.message.bytes", "10000");
         awaitProblem("sizes", "", 3);
+        cluster.assertReached(RareBranch.DEAD_LETTER_RETRIED);
         assertEquals(
                 List.of(1_920, 5_000, 50_000),
                 read("sizes-dead").stream()

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.proto.v1.ClusterProblem;
 import dev.balsa.proto.v1.PartitionWrite;
@@ -128,6 +129,7 @@ class RetentionEvidenceTest {
         cluster.heal();
         awaitRetention(leader, "short");
 
+        cluster.assertReached(RareBranch.REMOVAL_ABANDONED);
         assertEquals(8, cluster.via(leader).values("sized", 0).size());
         assertEquals(8, cluster.via(leader).values("keyed", 0).size());
     }

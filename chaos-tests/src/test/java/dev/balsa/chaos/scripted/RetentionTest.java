@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.common.record.ProducerStamp;
@@ -75,6 +76,8 @@ class RetentionTest {
             assertTrue(again.getDuplicate(), "the restarted replica deduplicates batch " + sequence);
             assertEquals(sequence, again.getBaseOffset());
         }
+        cluster.assertReached(RareBranch.PRODUCER_SNAPSHOT_INSTALLED);
+        cluster.assertReached(RareBranch.DUPLICATE_OF_EARLIER_TERM);
         assertEquals(last + 1, produce(lagging, last + 1).getBaseOffset());
         assertEquals(replica(leader).getLogStartOffset(), replica(lagging).getLogStartOffset());
         assertSameClosedSegments(cluster.broker(lagging), cluster.broker(leader));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.chaos.simulated.ScriptedBroker;
 import dev.balsa.chaos.simulated.ScriptedCluster;
 import dev.balsa.chaos.simulated.ScriptedStore;
@@ -86,6 +87,7 @@ class TieringTest {
         topic.fillTo(2);
         topic.awaitUploaded(1);
         assertFalse(isFirst.get());
+        cluster.assertReached(RareBranch.UPLOAD_VERIFICATION_FAILED);
         assertArrayEquals(
                 cluster.broker(1).disk().content(topic.files(1).getFirst()),
                 store.get(topic.objects(".log").getFirst()));

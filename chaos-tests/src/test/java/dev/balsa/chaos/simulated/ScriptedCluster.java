@@ -1,9 +1,12 @@
 package dev.balsa.chaos.simulated;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.server.BrokerLogging;
 import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.coverage.Reached;
 import dev.balsa.simulation.engine.EventQueue;
 import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.engine.Trace;
@@ -241,6 +244,11 @@ public final class ScriptedCluster {
             }
             advance(Duration.ofMillis(pauseMs));
         }
+    }
+
+    /** Asserts that a broker has run this branch, so that a scenario cannot pass without reaching its subject. */
+    public void assertReached(RareBranch branch) {
+        assertNotEquals(0, world.coverage().get(new Reached(branch)), () -> "No broker has reached " + branch);
     }
 
     /** Returns a hash of all events so far, which is the same in every run of a scenario and seed. */

@@ -4,6 +4,8 @@ import dev.balsa.broker.api.Futures;
 import dev.balsa.broker.api.transaction.UnfinishedTransactions.Unfinished;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.GroupCoordinator;
+import dev.balsa.broker.coverage.RareBranch;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.metadata.MetadataSource;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionMarker;
@@ -86,6 +88,7 @@ public final class OrphanedTransactions {
     private final Coordinators groups;
     private final UnfinishedTransactions unfinished;
     private final MonotonicClock clock;
+    private final RareBranches branches;
     private CompletableFuture<?> sweep = CompletableFuture.completedFuture(true);
 
     public OrphanedTransactions(
@@ -93,12 +96,14 @@ public final class OrphanedTransactions {
             Replicas replicas,
             Coordinators groups,
             UnfinishedTransactions unfinished,
-            MonotonicClock clock) {
+            MonotonicClock clock,
+            RareBranches branches) {
         this.metadata = metadata;
         this.replicas = replicas;
         this.groups = groups;
         this.unfinished = unfinished;
         this.clock = clock;
+        this.branches = branches;
     }
 
     /** Starts a sweep if the cluster has ever been recovered. One that fails changes nothing. Control thread only. */
@@ -122,11 +127,12 @@ public final class OrphanedTransactions {
                     .collect(Collectors.toSet());
             return findOpen()
                     .thenAccept(
-                            after -> after.stream().filter(unknown::contains).forEach(OrphanedTransactions::abort));
+                            after -> after.stream().filter(unknown::contains).forEach(this::abort));
         });
     }
 
-    private static void abort(Open orphan) {
+    private void abort(Open orphan) {
+        branches.mark(RareBranch.ORPHANED_TRANSACTION_ABORTED);
         var _ = orphan.abort()
                 .thenRun(() -> LOG.warn("Aborted {}, which a cluster recovery left without a coordinator", orphan));
     }

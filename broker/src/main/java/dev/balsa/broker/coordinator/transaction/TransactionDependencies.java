@@ -1,6 +1,7 @@
 package dev.balsa.broker.coordinator.transaction;
 
 import dev.balsa.broker.coordinator.Coordinator;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.raft.RaftGroupId;
@@ -30,4 +31,5 @@ public record TransactionDependencies(
         Coordinator.LeaderListener leadership,
         Function<RaftGroupId, TargetAssignment> targetAssignments,
         RetentionDependencies retention,
-        Consumer<String> fatal) {}
+        Consumer<String> fatal,
+        RareBranches branches) {}

@@ -1,5 +1,6 @@
 package dev.balsa.broker.coordinator.transaction;
 
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.TopicName;
@@ -57,6 +58,9 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
         markers = new MarkerDelivery(dependencies.markers(), eventLoop, this::onConfirmed, nowNanos);
         inits = new DelayedInits(markers);
         markers.onCommit(runtime.state().ids().resident());
+        if (!markers.isIdle()) {
+            dependencies.branches().mark(RareBranch.MARKERS_RESUMED);
+        }
     }
 
     @Override
@@ -79,6 +83,9 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
                                 .test(before.producer().producerId());
                 TransactionReply reply = decider.decide(command.request, command.spareProducerId, retiresProducerId);
                 TransactionalId after = decider.state().find(name);
+                if (retiresProducerId && command.spareProducerId.isPresent()) {
+                    dependencies.branches().mark(RareBranch.PRODUCER_ID_RETIRED);
+                }
                 Optional<TransactionalId.Outcome> outcome = outcome(command.request, before, after);
                 return _ -> {
                     outcome.ifPresent(onEnded);
@@ -117,6 +124,7 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
     private void respond(TransactionCommand command, TransactionReply reply, @Nullable TransactionalId id) {
         if (command.request instanceof TransactionRequest.TimeOut timeOut
                 && reply.equals(new TransactionReply.Done(true))) {
+            dependencies.branches().mark(RareBranch.TRANSACTION_TIMED_OUT);
             LOG.info(
                     "Aborted the transaction of {}, which exceeded its timeout",
                     TopicName.quoted(timeOut.transactionalId()));
@@ -173,7 +181,11 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
 
     @Override
     public boolean defer(TransactionCommand command, Supplier<TransactionsState> state) {
-        return hold != null && hold.delay(command, state.get());
+        boolean isHeld = hold != null && hold.delay(command, state.get());
+        if (isHeld) {
+            dependencies.branches().mark(RareBranch.COMMIT_HELD_FOR_BACKUP);
+        }
+        return isHeld;
     }
 
     @Override
@@ -182,6 +194,8 @@ final class TransactionLeader implements StateMachine.Leader<TransactionsState, 
         for (TransactionRecord record : records) {
             if (record instanceof TransactionRecord.Stored(TransactionalId id)) {
                 changed.add(id);
+            } else {
+                dependencies.branches().mark(RareBranch.TRANSACTIONAL_ID_EXPIRED);
             }
         }
         markers.onCommit(changed);

@@ -1,5 +1,7 @@
 package dev.balsa.broker.partition.produce;
 
+import dev.balsa.broker.coverage.RareBranch;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TimestampType;
 import dev.balsa.broker.metadata.TransactionMarker;
@@ -63,6 +65,7 @@ public final class ProducePath {
     private final UncommittedBytes brokerBudget;
     private final ProducerBudget producerBudget;
     private final MonotonicClock clock;
+    private final RareBranches branches;
     private final Supplier<Failure> lost;
     private final WriteQueue queue = new WriteQueue();
     private final PendingMarkers markers = new PendingMarkers();
@@ -86,7 +89,8 @@ public final class ProducePath {
             LongSupplier highWatermark,
             CommittedEnd committedEnd,
             PartitionBudgets budgets,
-            AbortedMemory.Share abortedMemory) {
+            AbortedMemory.Share abortedMemory,
+            RareBranches branches) {
         this.brokerBudget = budgets.uncommitted();
         this.producerBudget = budgets.producers();
         this.group = group;
@@ -94,11 +98,13 @@ public final class ProducePath {
         this.producers = producers;
         this.deduplicator = new ProducerDeduplicator(producers);
         this.gate = new TransactionGate(
-                producers, settings.maxOpenTransactions(), abortedMemory, group::execute, this::requestRecheck);
+                producers, settings.maxOpenTransactions(), abortedMemory, group::execute, this::requestRecheck,
+                branches);
         this.pending = new PendingProduces(logStartOffset, brokerBudget);
         this.mismatches = new EndOffsetMismatches(committedEnd, deduplicator);
         this.highWatermark = highWatermark;
         this.clock = clock;
+        this.branches = branches;
         this.lost = leadership::lost;
         this.settings = settings;
     }
@@ -258,7 +264,11 @@ public final class ProducePath {
         } else if (entry.kind() == EntryKind.SHARE) {
             producers.applyShare(entry);
         } else if (entry.kind() == EntryKind.LOG_START) {
-            producers.applyLogStart(entry.index(), appendTimeMs, ControlPayload.logStart(entry));
+            long logStartOffset = ControlPayload.logStart(entry);
+            if (producers.transactions().stableOffset(logStartOffset) < logStartOffset) {
+                branches.mark(RareBranch.OPEN_TRANSACTION_TRIMMED);
+            }
+            producers.applyLogStart(entry.index(), appendTimeMs, logStartOffset);
         } else {
             producers.apply(entry.index(), appendTimeMs);
         }
@@ -415,13 +425,21 @@ public final class ProducePath {
                 return true;
             }
             case ProducerDeduplicator.Decision.DuplicateOfCommitted(WrittenBatch original) -> {
+                if (original.term() < leadership.term()) {
+                    branches.mark(RareBranch.DUPLICATE_OF_EARLIER_TERM);
+                }
                 if (!EndOffsetMismatches.rejectIfNoRetry(write, original)) {
                     pending.onCommittedDuplicate(BatchLocation.of(original), completeIfNoAcks(write));
                 }
             }
             case ProducerDeduplicator.Decision.DuplicateOfTail(TailBatch original) ->
                 retries.add(new Retry(completeIfNoAcks(write), original));
-            case ProducerDeduplicator.Decision.Reject(Failure failure) -> PendingProduces.reject(write, failure);
+            case ProducerDeduplicator.Decision.Reject(Failure failure) -> {
+                if (failure.reason() == ErrorReason.UNKNOWN_PRODUCER) {
+                    branches.mark(RareBranch.UNKNOWN_PRODUCER_REJECTED);
+                }
+                PendingProduces.reject(write, failure);
+            }
         }
         return false;
     }
@@ -564,6 +582,7 @@ public final class ProducePath {
         for (Entry entry : entries) {
             RecordBatch batch = entry.kind() == EntryKind.DATA ? header(entry) : null;
             if (batch != null && batch.hasProducerId()) {
+                branches.mark(RareBranch.UNCOMMITTED_BATCH_INHERITED);
                 deduplicator.addInherited(batch.producerId(), batch.producerEpoch(), written(entry, batch));
                 if (batch.isTransactional()) {
                     gate.onBatch(batch.producerId(), batch.producerEpoch(), BatchLocation.of(entry));

@@ -1,5 +1,7 @@
 package dev.balsa.broker.partition.produce;
 
+import dev.balsa.broker.coverage.RareBranch;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.TransactionMarker;
 import dev.balsa.broker.partition.producerstate.CommittedProducers;
@@ -43,6 +45,7 @@ final class TransactionGate {
     private final AbortedMemory.Share abortedMemory;
     private final Executor loop;
     private final Runnable onRegistration;
+    private final RareBranches branches;
     /** Overrides the committed state of the producers with an uncommitted marker or first batch. */
     private final Map<Long, TransactionState> tail = new HashMap<>();
     /** Overrides the tail with the transactions that the proposal under construction opens. */
@@ -56,12 +59,14 @@ final class TransactionGate {
             int maxOpen,
             AbortedMemory.Share abortedMemory,
             Executor loop,
-            Runnable onRegistration) {
+            Runnable onRegistration,
+            RareBranches branches) {
         this.producers = producers;
         this.maxOpen = maxOpen;
         this.abortedMemory = abortedMemory;
         this.loop = loop;
         this.onRegistration = onRegistration;
+        this.branches = branches;
     }
 
     /** Starts the write's registration if it would open a transaction. */
@@ -135,6 +140,7 @@ final class TransactionGate {
         OpenTransaction open = state.open();
         if (state.hasEnded(batch.producerEpoch(), registered.transactionNumber())
                 || (open != null && open.producerEpoch() > batch.producerEpoch())) {
+            branches.mark(RareBranch.MARKER_OVERTAKES_BATCH);
             return reject(batch, state, ended(batch));
         }
         if (open != null) {

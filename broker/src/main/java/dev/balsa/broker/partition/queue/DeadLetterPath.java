@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.queue;
 
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.partition.fetch.Isolation;
 import dev.balsa.broker.partition.queuestate.RecordOutcome;
@@ -192,6 +193,7 @@ final class DeadLetterPath {
     }
 
     private void retry(RecordRange range, String error) {
+        host.branches().mark(RareBranch.DEAD_LETTER_RETRIED);
         failing.add(range.firstOffset());
         lastError = "the record at offset " + range.firstOffset() + " cannot be dead-lettered: " + error;
         working.schedule(range, clock.inMs(retryMs));

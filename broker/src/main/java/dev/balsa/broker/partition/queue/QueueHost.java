@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.queue;
 
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.metadata.PartitionId;
 import dev.balsa.broker.partition.common.PartitionLeadership;
@@ -37,7 +38,8 @@ public record QueueHost(
         MonotonicClock clock,
         Executor decoders,
         RetentionDependencies retention,
-        QueueDependencies shared) {
+        QueueDependencies shared,
+        RareBranches branches) {
     private static final long BARRIER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     @Nullable

@@ -1,5 +1,6 @@
 package dev.balsa.broker.partition.tiering;
 
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.objectstore.ObjectStorage;
 import dev.balsa.broker.partition.tiering.TieringPlan.Step;
 import dev.balsa.broker.replication.retention.LogRetention;
@@ -9,6 +10,7 @@ import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.RemoteSegment;
 import dev.balsa.log.entry.ControlPayload;
 import dev.balsa.log.entry.TieredPayload;
+import dev.balsa.log.io.ObjectStoreException;
 import dev.balsa.raft.log.EntryKind;
 import java.io.IOException;
 import java.util.List;
@@ -251,6 +253,9 @@ final class TieringLeader {
         } else {
             Throwable cause =
                     error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+            if (cause instanceof ObjectStoreException e && e.kind() == ObjectStoreException.Kind.CORRUPT) {
+                replica.retention().branches().mark(RareBranch.UPLOAD_VERIFICATION_FAILED);
+            }
             failure = (step instanceof Step.Upload ? "an upload has failed: " : "segments are not deleted: ")
                     + Objects.requireNonNullElse(cause.getMessage(), cause.toString());
             if (failedStep == null) {

@@ -1,5 +1,7 @@
 package dev.balsa.broker.replication.retention;
 
+import dev.balsa.broker.coverage.RareBranch;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.replication.time.ClusterClock;
 import dev.balsa.broker.replication.time.ClusterTime;
 import dev.balsa.log.PartitionLog;
@@ -56,6 +58,7 @@ public final class LogRetention {
     private final Supplier<CompletableFuture<Boolean>> metadataBarrier;
     private final Supplier<Optional<RetentionPolicy>> policy;
     private final long checkNanos;
+    private final RareBranches branches;
 
     private @Nullable RetentionPolicy checkedPolicy;
     private int checkedTerm;
@@ -88,6 +91,7 @@ public final class LogRetention {
         this.log = log;
         this.control = control;
         this.clock = dependencies.clock();
+        this.branches = dependencies.branches();
         this.metadataBarrier = dependencies.metadataBarrier();
         this.policy = dependencies.policies().apply(group.id());
         this.checkNanos = TimeUnit.MILLISECONDS.toNanos(dependencies.settings().checkIntervalMs());
@@ -215,6 +219,7 @@ public final class LogRetention {
                 || !policy.get().equals(Optional.of(removal.policy()))
                 || status.role() != Role.LEADER
                 || status.term() != removal.term()) {
+            branches.mark(RareBranch.REMOVAL_ABANDONED);
             // Check again without waiting for the interval.
             checkedPolicy = null;
             return;

@@ -1,5 +1,6 @@
 package dev.balsa.broker.replication.retention;
 
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.replication.time.ClusterClock;
 import dev.balsa.raft.RaftGroupId;
 import java.util.Optional;
@@ -18,9 +19,10 @@ public record RetentionDependencies(
         RetentionSettings settings,
         ClusterClock clock,
         Function<RaftGroupId, Supplier<Optional<RetentionPolicy>>> policies,
-        Supplier<CompletableFuture<Boolean>> metadataBarrier) {
+        Supplier<CompletableFuture<Boolean>> metadataBarrier,
+        RareBranches branches) {
     /** For a log whose policy does not depend on the metadata. */
     RetentionDependencies withoutBarrier() {
-        return new RetentionDependencies(settings, clock, policies, () -> CompletableFuture.completedFuture(true));
+        return new RetentionDependencies(settings, clock, policies, () -> CompletableFuture.completedFuture(true), branches);
     }
 }

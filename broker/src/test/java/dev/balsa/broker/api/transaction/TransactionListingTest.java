@@ -12,6 +12,7 @@ import dev.balsa.broker.coordinator.transaction.StoredTransactions;
 import dev.balsa.broker.coordinator.transaction.TransactionCoordinators;
 import dev.balsa.broker.coordinator.transaction.TransactionDependencies;
 import dev.balsa.broker.coordinator.transaction.TransactionSettings;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
 import dev.balsa.broker.metadata.MetadataRecord.PartitionCreated;
@@ -129,7 +130,8 @@ class TransactionListingTest {
                         (_, _, _, _) -> {},
                         _ -> new NoReassignment(),
                         new TestRetention().dependencies(clock),
-                        Assertions::fail));
+                        Assertions::fail,
+                        RareBranches.NONE));
         var descriptor = new GroupDescriptor(LOCAL, TOPIC, TOPIC_ID, 0, SELF, Configuration.ofVoters(List.of(SELF)));
         coordinators.start(new FakeLog(descriptor), RaftSettings.DEFAULT);
         raft = host.group(LOCAL);

@@ -15,6 +15,7 @@ import dev.balsa.broker.coordinator.group.host.CoordinatorDependencies;
 import dev.balsa.broker.coordinator.group.host.Coordinators;
 import dev.balsa.broker.coordinator.group.host.KnownTopics;
 import dev.balsa.broker.coordinator.group.host.StoredGroups;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.metadata.BrokerRegistration;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
@@ -132,7 +133,8 @@ class ReplicaLifecycleTest {
                             new TestRetention().dependencies(new ManualClock()),
                             TestRetention.idleCleaner(),
                             TestRetention.noUploads(),
-                            QueueDependencies.none()),
+                            QueueDependencies.none(),
+                            RareBranches.NONE),
                     ReplicaFixture.budgets());
             Coordinators coordinators = new Coordinators(
                     host,
@@ -146,7 +148,8 @@ class ReplicaLifecycleTest {
                             (group, term, leader, _) -> {},
                             group -> new NoReassignment(),
                             new TestRetention().dependencies(new ManualClock()),
-                            fatal::add));
+                            fatal::add,
+                            RareBranches.NONE));
             lifecycle = new ReplicaLifecycle(new LifecycleDependencies(
                     SELF,
                     logs,

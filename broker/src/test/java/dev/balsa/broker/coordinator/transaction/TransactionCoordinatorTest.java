@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.coordinator.CoordinatorCapture;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ProducerEpoch;
 import dev.balsa.broker.metadata.TransactionIdentity;
@@ -398,7 +399,8 @@ class TransactionCoordinatorTest {
                             (_, _, _, _) -> {},
                             _ -> new NoReassignment(),
                             new TestRetention().dependencies(clock),
-                            Assertions::fail));
+                            Assertions::fail,
+                            RareBranches.NONE));
             coordinators.start(
                     new FakeLog(new GroupDescriptor(
                             GROUP,

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.broker.cluster.replica.LifecycleDependencies;
 import dev.balsa.broker.cluster.replica.ReplicaLifecycle;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataDelta;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -155,10 +156,12 @@ final class SteppedCluster implements ObjectStorage {
                                     clock,
                                     group -> () -> Optional.ofNullable(image.partition(group))
                                             .map(one -> policies.get(one.topic())),
-                                    () -> CompletableFuture.completedFuture(true)),
+                                    () -> CompletableFuture.completedFuture(true),
+                                    RareBranches.NONE),
                             cleaner(),
                             new UploadQueue(SteppedCluster.this, 1 << 30),
-                            QueueDependencies.none()),
+                            QueueDependencies.none(),
+                            RareBranches.NONE),
                     ReplicaFixture.budgets());
             lifecycle = new ReplicaLifecycle(new LifecycleDependencies(
                     replicaId(id),

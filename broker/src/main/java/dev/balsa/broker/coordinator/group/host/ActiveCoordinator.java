@@ -8,6 +8,7 @@ import dev.balsa.broker.coordinator.group.state.Group;
 import dev.balsa.broker.coordinator.group.state.GroupEvent.Cause;
 import dev.balsa.broker.coordinator.group.state.GroupRecord;
 import dev.balsa.broker.coordinator.group.state.GroupsState;
+import dev.balsa.broker.coverage.RareBranch;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.replication.statemachine.Request;
@@ -109,6 +110,10 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
                 ClusterTime.next(state.lastTimeMs(), dependencies.wallClock().millis());
         DecisionRound round = new DecisionRound(
                 dependencies.settings(), quota, state, dependencies.topics().catalog(), nowMs);
+        // A round begins with records only if it removes the members from before a forced recovery.
+        if (!round.records().isEmpty()) {
+            dependencies.branches().mark(RareBranch.STALE_MEMBERS_REMOVED);
+        }
         return new StateMachine.Round<>() {
             @Override
             public Consumer<GroupsState> decide(CoordinatorRequest command) throws FailureException {

@@ -2,6 +2,7 @@ package dev.balsa.broker.coordinator.group.host;
 
 import dev.balsa.broker.coordinator.Coordinator;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.replication.reassignment.TargetAssignment;
 import dev.balsa.broker.replication.retention.RetentionDependencies;
 import dev.balsa.raft.RaftGroupId;
@@ -28,4 +29,5 @@ public record CoordinatorDependencies(
         Function<RaftGroupId, TargetAssignment> targetAssignments,
         RetentionDependencies retention,
 
-        Consumer<String> fatal) {}
+        Consumer<String> fatal,
+        RareBranches branches) {}

@@ -59,7 +59,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
     private final CoordinatorDependencies dependencies;
     private final StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime;
     private final Runnable topicListener = this::onTopicsChanged;
-    private final TransactionFence fence = new TransactionFence();
+    private final TransactionFence fence;
 
     private final Rejections rejections;
     /** Written on the event loop. */
@@ -74,6 +74,7 @@ public final class GroupCoordinator extends Coordinator implements TransactionPa
         super(partition, group, dependencies.leadership());
         this.dependencies = dependencies;
         this.rejections = rejections;
+        this.fence = new TransactionFence(dependencies.branches());
         this.runtime = new StateMachineRuntime<>(
                 group,
                 new Machine(),

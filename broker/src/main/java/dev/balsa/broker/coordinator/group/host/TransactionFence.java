@@ -1,6 +1,8 @@
 package dev.balsa.broker.coordinator.group.host;
 
 import dev.balsa.broker.coordinator.group.state.TransactionKey;
+import dev.balsa.broker.coverage.RareBranch;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.error.Failure;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.common.error.ErrorReason;
@@ -32,6 +34,7 @@ final class TransactionFence {
         void check(TransactionKey transaction) throws FailureException {
             synchronized (TransactionFence.this) {
                 if (transaction.number() <= highestEnded) {
+                    branches.mark(RareBranch.MARKER_OVERTAKES_OFFSETS);
                     throw Failure.of(
                                     ErrorReason.TRANSACTION_ABORTED,
                                     "the transaction ended before its offsets were stored; abort it and start another")
@@ -52,7 +55,12 @@ final class TransactionFence {
     }
 
     private final Map<Long, List<Watch>> watches = new HashMap<>();
+    private final RareBranches branches;
     private long roleChanges;
+
+    TransactionFence(RareBranches branches) {
+        this.branches = branches;
+    }
 
     synchronized Watch watch(long producerId) {
         Watch watch = new Watch(producerId);

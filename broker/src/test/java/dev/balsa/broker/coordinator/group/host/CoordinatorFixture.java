@@ -5,6 +5,7 @@ import dev.balsa.broker.coordinator.group.decide.GroupRequest;
 import dev.balsa.broker.coordinator.group.decide.GroupSettings;
 import dev.balsa.broker.coordinator.group.state.PartitionKey;
 import dev.balsa.broker.coordinator.group.state.Subscription;
+import dev.balsa.broker.coverage.RareBranches;
 import dev.balsa.broker.error.FailureException;
 import dev.balsa.broker.metadata.ImageBuilder;
 import dev.balsa.broker.metadata.MetadataImage;
@@ -82,7 +83,8 @@ final class CoordinatorFixture {
                         (group, term, leader, _) -> {},
                         group -> new NoReassignment(),
                         retention.dependencies(clock),
-                        fatal::add));
+                        fatal::add,
+                        RareBranches.NONE));
         try {
             coordinators.start(
                     new FakeLog(new GroupDescriptor(
