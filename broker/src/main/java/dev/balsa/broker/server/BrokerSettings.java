@@ -70,8 +70,14 @@ public final class BrokerSettings {
     private final BrokerConfig config;
     private final SecuritySettings security;
     private final Map<Integer, Endpoint> controllerAddresses;
+    private final Duration offsetRetention;
 
-    private BrokerSettings(BrokerConfig config, Map<Integer, Endpoint> controllerAddresses, SecuritySettings security) {
+    private BrokerSettings(
+            BrokerConfig config,
+            Map<Integer, Endpoint> controllerAddresses,
+            SecuritySettings security,
+            Duration offsetRetention) {
+        this.offsetRetention = offsetRetention;
         this.security = security;
         this.config = config;
         this.controllerAddresses = controllerAddresses;
@@ -111,7 +117,13 @@ public final class BrokerSettings {
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        return new BrokerSettings(config, addresses, security);
+        return new BrokerSettings(
+                config, addresses, security, Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES)));
+    }
+
+    /** Replaces {@code offsets.retention.minutes}, whose minimum is longer than a run of the simulator. */
+    public BrokerSettings withOffsetRetention(Duration retention) {
+        return new BrokerSettings(config, controllerAddresses, security, retention);
     }
 
     private static Map<Integer, Endpoint> addresses(
@@ -442,8 +454,7 @@ public final class BrokerSettings {
                 Math.clamp(config.get(BrokerKeys.GROUP_CONSUMER_SESSION_TIMEOUT_MS), minMs, maxMs),
                 config.get(BrokerKeys.GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS),
                 defaults.defaultRebalanceTimeoutMs(),
-                Duration.ofMinutes(config.get(BrokerKeys.OFFSETS_RETENTION_MINUTES))
-                        .toMillis(),
+                offsetRetention.toMillis(),
                 config.get(BrokerKeys.GROUP_MAX_SIZE),
                 heapBytes / 4 / groupTopicPartitions(),
                 Math.max(1, stateShare(diskBytes) / groupTopicPartitions()),

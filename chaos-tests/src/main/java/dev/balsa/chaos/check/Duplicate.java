@@ -61,7 +61,8 @@ final class Duplicate implements Checker {
         long other = records.visibleOffset(record);
         boolean mayBeRepeated = historyIndex.rollbacks().mayHaveTorn(Objects.requireNonNull(records.transaction(record)));
         if (other != offset && committedCopies.add(new PartitionOffset(partition, offset))
-                && !historyIndex.allowances().allows(Allowance.TORN_BY_ROLLBACK, mayBeRepeated)) {
+                && !historyIndex.allowances().allows(Allowance.TORN_BY_ROLLBACK, mayBeRepeated)
+                && !historyIndex.expiries().allowsSecondCommit(records.value(record), line)) {
             findings.add(
                     "value " + records.value(record) + " is committed at offsets " + other + " and " + offset + " of "
                             + partition,
@@ -84,6 +85,9 @@ final class Duplicate implements Checker {
         }
         if (!records.isIdempotent(record) && records.acks(record) != AckLevel.NONE) {
             historyIndex.allowances().count(Allowance.DUPLICATE_WITHOUT_IDEMPOTENCE);
+            return;
+        }
+        if (records.isIdempotent(record) && historyIndex.expiries().allowsDuplicate(records.value(record), line)) {
             return;
         }
         findings.add(

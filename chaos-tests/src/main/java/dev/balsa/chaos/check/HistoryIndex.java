@@ -40,6 +40,7 @@ final class HistoryIndex {
     private final DataLossFaults dataLossFaults = new DataLossFaults();
     private final RollbackPeriods rollbacks = new RollbackPeriods();
     private final Coverage allowances = new Coverage();
+    private final Expiries expiries = new Expiries(allowances);
     private final Operations operations = new Operations();
     private final Map<Integer, Long> firstLineOfProcess = new HashMap<>();
     private final WorkloadProgress loads = new WorkloadProgress();
@@ -94,7 +95,11 @@ final class HistoryIndex {
                     log(partition).drained(end, line.number());
                 }
             }
-            case HistoryEvent.Began began -> transactions.began(line, began);
+            case HistoryEvent.Began began -> {
+                transactions.began(line, began);
+                expiries.began(line, began);
+            }
+            case HistoryEvent.Expiry expiry -> expiries.add(line, expiry);
             case HistoryEvent.Joined(int process, String load) -> loads.joined(process, load);
             case HistoryEvent.Assigned _,
                     HistoryEvent.Sought _,
@@ -112,6 +117,7 @@ final class HistoryIndex {
 
     private void invoked(HistoryLine line, Operation operation) throws HistoryFormatException {
         transactions.invoked(line, operation);
+        expiries.invoked(operation);
         rollbacks.onInvoked(line.number(), operation.process(), firstLineOfProcess.getOrDefault(operation.process(), 0L));
         if (operation.request() instanceof Request.Send send) {
             int partition = number(send.partition());
@@ -128,6 +134,7 @@ final class HistoryIndex {
     private void succeeded(HistoryLine line, Operation operation, Response response) throws HistoryFormatException {
         loads.succeeded(operation.process(), firstFaultLine > 0);
         transactions.succeeded(line.number(), operation, response);
+        expiries.succeeded(line, operation);
         switch (response) {
             case Response.Sent sent -> acknowledged(line, (Request.Send) operation.request(), sent);
             case Response.Polled polled -> {
@@ -276,6 +283,10 @@ final class HistoryIndex {
     /** Returns the counts of the exceptions that the checkers have accepted. */
     Coverage allowances() {
         return allowances;
+    }
+
+    Expiries expiries() {
+        return expiries;
     }
 
     DataLossFaults dataLossFaults() {

@@ -44,6 +44,11 @@ final class OffsetRegress implements Checker {
             }
         }
 
+        void forget() {
+            resets++;
+            floor = null;
+        }
+
         void observe(long offset, long line, Seen seen) {
             Floor before = floor;
             if (openResets == 0 && resets == seen.resets() && (before == null || offset > before.offset())) {
@@ -111,7 +116,11 @@ final class OffsetRegress implements Checker {
         Floor floor = seen.floor();
         if (floor != null && state.resets == seen.resets()) {
             findings.countCheck();
-            if (offset < floor.offset()) {
+            if (offset < floor.offset()
+                    && operation.request() instanceof Request.Committed committed
+                    && historyIndex.expiries().allowsOffset(committed.group(), partition, floor.offset(), offset, line)) {
+                state.forget();
+            } else if (offset < floor.offset()) {
                 findings.add(
                         "the committed offset of " + partition + " was at least " + floor.offset() + " and is "
                                 + (offset == Response.NONE ? "gone" : offset),

@@ -77,7 +77,8 @@ final class TornTransaction implements Checker {
         expected.forEach((partition, floor) -> {
             findings.countCheck();
             long offset = read.offsets().getOrDefault(partition, Response.NONE);
-            if (offset < floor.offset()) {
+            if (offset < floor.offset()
+                    && !historyIndex.expiries().allowsOffset(request.group(), partition, floor.offset(), offset, line)) {
                 report(
                         floor.transaction(),
                         "with offset " + floor.offset() + " of " + partition + ", but " + request.group() + " has "

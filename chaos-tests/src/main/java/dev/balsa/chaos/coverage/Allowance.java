@@ -90,7 +90,15 @@ public enum Allowance implements Counter {
     STORE_TAKEOVER("deletes no objects and takes no backups until you set `object.store.takeover`"),
 
     /** The objects of a topic whose creation was lost stay in the store. */
-    ORPHANED_OBJECTS("The objects of a topic whose creation was lost stay in the store.");
+    ORPHANED_OBJECTS("The objects of a topic whose creation was lost stay in the store."),
+    /** A batch with sequence 0 is written again after its producer has expired. */
+    DUPLICATE_AFTER_EXPIRY("a retry of a batch with sequence 0 is written again"),
+    /** A copy of a WriteTransaction request commits again after its transactional id has expired. */
+    COMMIT_REPEATED_AFTER_EXPIRY("however often it is retried before the id expires"),
+    /** A committed offset is gone once it is older than the retention of offsets. */
+    OFFSETS_EXPIRED_WHEN_IDLE("its group stays empty for longer than `offsets.retention.minutes`"),
+    /** A clock that is ahead just after all nodes were down makes producers expire early by that much. */
+    PRODUCERS_FORGOTTEN_AFTER_RESTART("So does one clock that is that far ahead after all nodes have restarted");
 
     private final String guarantee;
 

@@ -43,7 +43,10 @@ public final class Coverage {
         QUEUES_RECREATED,
         QUIESCENT_QUEUES,
         DELIVERIES_AFTER_RESTORES,
-        ELECTIONS
+        ELECTIONS,
+        PRODUCERS_EXPIRED,
+        TRANSACTIONAL_IDS_EXPIRED,
+        OFFSETS_EXPIRED
     }
 
     private final Map<Counter, Long> counts = new HashMap<>();

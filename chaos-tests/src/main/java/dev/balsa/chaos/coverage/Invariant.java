@@ -27,7 +27,9 @@ public enum Invariant implements Counter {
     CLUSTER_RESTORE,
     FOREIGN_OBJECT,
     KAFKA_ERRORS,
-    KAFKA_PROGRESS;
+    KAFKA_PROGRESS,
+    STATE_EXPIRY,
+    EXPIRING_TRANSACTIONS;
 
     public InvariantViolation violation(String message) {
         return new InvariantViolation(text(), message);

@@ -199,6 +199,9 @@ public sealed interface HistoryEvent {
      */
     record QueueChecked(String group, @IfAbsent("[]") List<String> wrong) implements HistoryEvent {}
 
+    /** From here on, the brokers may forget a producer, a transactional id or an offset that is idle this long. */
+    record Expiry(long producerMs, long transactionalIdMs, long offsetsMs) implements HistoryEvent {}
+
     /** Free text that the checkers ignore. */
     record Note(String text, @IfAbsent("null") @Nullable Integer broker) implements HistoryEvent {}
 }

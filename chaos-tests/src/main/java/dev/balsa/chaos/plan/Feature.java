@@ -51,7 +51,9 @@ public enum Feature {
     /** The clients that the history lists pause for a fifth of their usual time. */
     HIGH_RATE(0.04),
     /** The brokers have a Kafka listener, and clients that use it. */
-    KAFKA(0.15);
+    KAFKA(0.15),
+    /** Idle producers, transactional ids and offsets expire within seconds. */
+    SHORT_EXPIRY(0.2);
 
     private final double probability;
 

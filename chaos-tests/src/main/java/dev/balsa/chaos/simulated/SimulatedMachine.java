@@ -25,6 +25,7 @@ import dev.balsa.simulation.engine.Randomness;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -97,6 +98,7 @@ final class SimulatedMachine {
     private boolean changesMembership;
     private boolean hasKafkaListener;
     private final Map<String, String> extraOptions = new TreeMap<>();
+    private @Nullable Duration offsetRetention;
     private int disruptions;
     private long earlierCopiedBytes;
     private long operationsAtStart = -1;
@@ -224,6 +226,11 @@ final class SimulatedMachine {
     /** Adds broker options for the following starts. */
     void addOptions(Map<String, String> options) {
         extraOptions.putAll(options);
+    }
+
+    /** Replaces {@code offsets.retention.minutes} for the following starts of this machine alone. */
+    void setOffsetRetention(Duration retention) {
+        offsetRetention = retention;
     }
 
     /** Returns the broker's metadata; empty while there is no broker. */
@@ -357,7 +364,7 @@ final class SimulatedMachine {
     }
 
     private BrokerSettings settings() throws ConfigException {
-        return BrokerSettings.of(new ConfigReader()
+        BrokerSettings settings = BrokerSettings.of(new ConfigReader()
                 .overrides(mistake.options(
                         id,
                         controllers,
@@ -387,6 +394,7 @@ final class SimulatedMachine {
                 .overrides(hasKafkaListener ? Map.of("kafka.listener", Hosts.kafkaListener(host())) : Map.of())
                 .overrides(extraOptions)
                 .read());
+        return offsetRetention == null ? settings : settings.withOffsetRetention(offsetRetention);
     }
 
     /** Runs one event of the process, then drains its event loop. */

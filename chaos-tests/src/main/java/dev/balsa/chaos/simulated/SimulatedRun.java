@@ -121,6 +121,9 @@ public final class SimulatedRun {
         if (features.contains(Feature.QUEUES)) {
             partitions.add(TOPIC + QueueLoad.JOBS_SUFFIX + "-0");
         }
+        if (features.contains(Feature.SHORT_EXPIRY)) {
+            partitions.add(ShortExpiryWorkload.TOPIC + "-0");
+        }
         PlanOptions ordinary = new PlanOptions(
                 FAULTS_MS,
                 GAP_MIN_MS,

@@ -50,6 +50,9 @@ record Workloads(RecordWorkload records, List<Workload> all) {
         if (queues != null) {
             all.add(queues);
         }
+        if (cluster.has(Feature.SHORT_EXPIRY)) {
+            all.add(new ShortExpiryWorkload(cluster));
+        }
         if (cluster.has(Feature.TIERING) || backups != null) {
             all.add(new StoreWorkload(cluster));
         }
@@ -79,6 +82,9 @@ record Workloads(RecordWorkload records, List<Workload> all) {
         }
         if (cluster.has(Feature.QUEUES)) {
             moved.add(queues.jobs());
+        }
+        if (cluster.has(Feature.SHORT_EXPIRY)) {
+            moved.add(main.withTopic(ShortExpiryWorkload.TOPIC, 1));
         }
         // No more members than partitions, so that a rejoining member takes a partition from another, which then sends
         // stale commits.

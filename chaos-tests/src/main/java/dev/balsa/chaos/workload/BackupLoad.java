@@ -114,7 +114,11 @@ public final class BackupLoad {
 
     /** Whether a backup may hold what a rollback has lost, so that it cannot be compared with the original. */
     public boolean mayBeRolledBack(String backupId) {
-        return main.rollbacks().overlaps(beganMs(backupId), listedMs.getOrDefault(backupId, Long.MAX_VALUE));
+        return main.rollbacks().overlaps(beganMs(backupId), listedMs(backupId));
+    }
+
+    long listedMs(String backupId) {
+        return listedMs.getOrDefault(backupId, Long.MAX_VALUE);
     }
 
     long beganMs(String backupId) {

@@ -9,6 +9,7 @@ import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +60,11 @@ final class CutLedger implements HistoryRecorder {
     private final Map<Slot, List<Acknowledged>> commits = new LinkedHashMap<>();
     private final Set<String> groups = new TreeSet<>();
 
+    /** When each offset was first sent to its slot. */
+    private final Map<Slot, Map<Long, Long>> sentMs = new HashMap<>();
+
+    private long offsetRetentionMs = NEVER;
+
     CutLedger(HistoryRecorder history, LongSupplier nowMs, Rollbacks rollbacks, Coverage coverage) {
  this.rollbacks = rollbacks;
         this.history = history;
@@ -73,14 +79,20 @@ final class CutLedger implements HistoryRecorder {
             when send.transaction() != Request.NO_TRANSACTION ->
                 transaction(send.transaction()).sends.add(send);
             case Request.SendOffsets(long number, String group, Map<String, Long> offsets) -> {
-                groups.add(group);
+                onOffsetsSent(group, offsets);
                 offsets.forEach(
                         (partition, offset) -> transaction(number).offsets.put(new Slot(group, partition), offset));
             }
-            case Request.Commit commit -> groups.add(commit.group());
+            case Request.Commit commit -> onOffsetsSent(commit.group(), commit.offsets());
             default -> {}
         }
         return history.invoked(process, request);
+    }
+
+    private void onOffsetsSent(String group, Map<String, Long> offsets) {
+        groups.add(group);
+        offsets.forEach((partition, offset) ->
+                sentMs.computeIfAbsent(new Slot(group, partition), _ -> new HashMap<>()).putIfAbsent(offset, nowMs.getAsLong()));
     }
 
     @Override
@@ -108,7 +120,10 @@ final class CutLedger implements HistoryRecorder {
  }
 
     @Override
-    public void event(HistoryEvent event) {
+    public synchronized void event(HistoryEvent event) {
+        if (event instanceof HistoryEvent.Expiry expiry) {
+            offsetRetentionMs = expiry.offsetsMs();
+        }
         
         history.event(event);
     }
@@ -164,9 +179,13 @@ final class CutLedger implements HistoryRecorder {
         return wrong;
     }
 
-    /** As {@link #wrongRecords}, for one group's restored offsets by partition. */
+    /**
+     * As {@link #wrongRecords}, for one group's restored offsets by partition.
+     *
+     * @param endedMs a time after the backup's cut
+     */
     synchronized List<String> wrongOffsets(
-            Map<String, PartitionContents> topic, long beganMs, String group, Map<String, Long> offsets) {
+            Map<String, PartitionContents> topic, long beganMs, long endedMs, String group, Map<String, Long> offsets) {
         Set<Long> visible = values(topic, true);
         List<String> wrong = new ArrayList<>();
         topic.forEach((partition, contents) -> {
@@ -190,7 +209,9 @@ final class CutLedger implements HistoryRecorder {
                 highest = Math.min(highest, Math.max(lowest, mayBeKept));
             }
             long found = offsets.getOrDefault(partition, -1L);
-            if (found < lowest || found > highest) {
+            long ageMs = endedMs - sentMs.getOrDefault(slot, Map.of()).getOrDefault(lowest, endedMs);
+            boolean hasExpired = found < 0 && lowest >= 0 && ageMs >= offsetRetentionMs;
+            if (!coverage.allows(Allowance.OFFSETS_EXPIRED_WHEN_IDLE, hasExpired) && (found < lowest || found > highest)) {
                 wrong.add(group + " has offset " + found + " for " + partition + ", not " + lowest + " to " + highest);
             }
         });

@@ -15,7 +15,7 @@ import io.grpc.protobuf.StatusProto;
  * @param isDefinite whether the request is known not to have taken effect, and never will
  */
 public record FailedCall(String reason, boolean isDefinite) {
-    boolean is(ErrorReason other) {
+    public boolean is(ErrorReason other) {
         return reason.equals(other.name());
     }
 

@@ -93,7 +93,7 @@ public record RestoreCheck(BackupLoad load, String backupId, ScriptedClient copy
                 load.reportComparison(
                         backupId,
                         "offsets",
-                        load.ledger.wrongOffsets(topic, load.beganMs(backupId), group, RawOffsets.offsets(response)));
+                        load.ledger.wrongOffsets(topic, load.beganMs(backupId), load.listedMs(backupId), group, RawOffsets.offsets(response)));
                 offsets(groups.subList(1, groups.size()), topic, then);
             }
         });

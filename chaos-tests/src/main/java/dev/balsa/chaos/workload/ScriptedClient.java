@@ -63,7 +63,7 @@ public class ScriptedClient extends RawClient {
     }
 
     /** Continues after these errors; the request is repeated after any other. */
-    static Consumer<FailedCall> on(Runnable then, ErrorReason... reasons) {
+    protected static Consumer<FailedCall> on(Runnable then, ErrorReason... reasons) {
         return failure -> {
             if (Arrays.stream(reasons).anyMatch(failure::is)) {
                 then.run();

@@ -98,6 +98,7 @@ class HistoryWriterTest {
                 new HistoryEvent.BrokerExited(1, 137, true),
                 new HistoryEvent.Joined(1, "register"),
                 new HistoryEvent.Note("\u00e4 \ud83d\ude00", 3),
+                new HistoryEvent.Expiry(1, 2, 3),
                 new HistoryEvent.Note("", null));
         AtomicLong clock = new AtomicLong(100);
         try (HistoryWriter writer = HistoryWriter.create(file, HEADER, clock::incrementAndGet)) {

@@ -58,16 +58,16 @@ class CutLedgerTest {
     void earlierAcknowledgementsAreKept() {
         assertWrong(1, ledger.wrongRecords(ABORTED, AFTER_MS));
         assertWrong(3, ledger.wrongRecords(topic(EMPTY, EMPTY), AFTER_MS));
-        assertWrong(0, ledger.wrongOffsets(WHOLE, BEFORE_MS, "readers", Map.of()));
-        assertWrong(1, ledger.wrongOffsets(WHOLE, AFTER_MS, "readers", Map.of()));
+        assertWrong(0, ledger.wrongOffsets(WHOLE, BEFORE_MS, AFTER_MS, "readers", Map.of()));
+        assertWrong(1, ledger.wrongOffsets(WHOLE, AFTER_MS, AFTER_MS, "readers", Map.of()));
     }
 
     @Test
     void offsetsMatchRecords() {
-        assertWrong(0, ledger.wrongOffsets(WHOLE, BEFORE_MS, "processor", Map.of("a-0", 1L)));
-        assertWrong(1, ledger.wrongOffsets(WHOLE, BEFORE_MS, "processor", Map.of()));
-        assertWrong(1, ledger.wrongOffsets(ABORTED, BEFORE_MS, "processor", Map.of("a-0", 1L)));
-        assertWrong(1, ledger.wrongOffsets(topic(EMPTY, EMPTY), BEFORE_MS, "readers", Map.of("a-0", 1L)));
+        assertWrong(0, ledger.wrongOffsets(WHOLE, BEFORE_MS, AFTER_MS, "processor", Map.of("a-0", 1L)));
+        assertWrong(1, ledger.wrongOffsets(WHOLE, BEFORE_MS, AFTER_MS, "processor", Map.of()));
+        assertWrong(1, ledger.wrongOffsets(ABORTED, BEFORE_MS, AFTER_MS, "processor", Map.of("a-0", 1L)));
+        assertWrong(1, ledger.wrongOffsets(topic(EMPTY, EMPTY), BEFORE_MS, AFTER_MS, "readers", Map.of("a-0", 1L)));
     }
 
     @Test

@@ -31,7 +31,6 @@ import java.util.function.Consumer;
  */
 final class ActiveCoordinator implements StateMachine.Leader<GroupsState, CoordinatorRequest, GroupRecord> {
     private static final long SESSION_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final long OFFSET_CHECK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final StateMachineRuntime<GroupsState, CoordinatorRequest, GroupRecord> runtime;
     private final RaftGroup group;
@@ -45,6 +44,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
     private final OfferedIds offeredIds = new OfferedIds();
     private final RequestOrder order = new RequestOrder();
     private final AbandonedTopics abandoned;
+    private final long offsetCheckNanos;
     private final TableSweep<Group, GroupRequest> emptyGroups;
     private final MarkerWaiters markerWaiters = new MarkerWaiters();
 
@@ -63,6 +63,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
         this.group = group;
         this.dependencies = dependencies;
         this.abandoned = new AbandonedTopics(dependencies.settings().offsetRetentionMs());
+        this.offsetCheckNanos = TableSweep.pauseNanos(dependencies.settings().offsetRetentionMs(), 0);
         this.quota = new GroupsQuota(dependencies.settings());
         this.emptyGroups = new TableSweep<>(
                 dependencies.worker(),
@@ -214,7 +215,7 @@ final class ActiveCoordinator implements StateMachine.Leader<GroupsState, Coordi
             submit(sessions.overdue(runtime.state()));
             submit(classicPhases.overdue(runtime.state(), elapsedNanos));
         }
-        if (elapsedNanos - offsetsCheckedNanos >= OFFSET_CHECK_NANOS) {
+        if (elapsedNanos - offsetsCheckedNanos >= offsetCheckNanos) {
             offsetsCheckedNanos = elapsedNanos;
             submit(abandoned.expired(runtime.state(), expiryMs()));
         }
