@@ -1,5 +1,6 @@
 package dev.balsa.chaos.check;
 
+import dev.balsa.chaos.coverage.Allowance;
 import dev.balsa.chaos.history.HistoryLine;
 import dev.balsa.chaos.history.Request;
 import dev.balsa.chaos.history.Response;
@@ -43,6 +44,8 @@ final class FencingViolation implements Checker {
         if (transaction.commitRequestLine() != line.number()
                 || transaction.initLine() == 0
                 || init == null
+ // The rollback may hide a later init of this producer.
+ || historyIndex.allowances().allows(Allowance.TORN_BY_ROLLBACK, transaction.isCommitted() && historyIndex.rollbacks().mayHaveTorn(transaction))
                 || init.invokedLine() < transaction.initLine()) {
             return;
         }
