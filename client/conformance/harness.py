@@ -71,6 +71,11 @@ class Cluster:
         if self.identities:
             options += self.identities.prepare_broker_options()
         secure = ["--secure"] if self.identities else []
+        # A broker that sees two cores has one event loop, and one that sees four has two.
+        for broker, cores in {1: 4, 2: 2, 3: 4}.items():
+            home = self.state / f"cluster/broker-{broker}"
+            home.mkdir(parents=True, exist_ok=True)
+            (home / "jvm.options").write_text(f"-XX:ActiveProcessorCount={cores}")
         self._balsa("up", "--port", str(self.port), *secure, *(f"--config={option}" for option in options))
 
     def kill(self, broker):

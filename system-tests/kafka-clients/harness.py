@@ -108,6 +108,14 @@ class Cluster:
 
     def start(self, *more):
         options = ["offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1", "auto.leader.rebalance.enable=false", *more]
+        self.up(options)
+
+    def up(self, options):
+        # A broker that sees two cores has one event loop, and one that sees four has two.
+        for broker, cores in {1: 2, 2: 4, 3: 4}.items():
+            home = self.directory / f"broker-{broker}"
+            home.mkdir(parents=True, exist_ok=True)
+            (home / "jvm.options").write_text(f"-XX:ActiveProcessorCount={cores}")
         self.balsa("up", "--port", PORT, *(part for option in options for part in ("--config", option))).finish()
 
     def balsa(self, *arguments):

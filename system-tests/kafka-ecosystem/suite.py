@@ -30,7 +30,7 @@ class CompactingCluster(Cluster):
     def start(self):
         options = ["segment.bytes=1MiB", "log.retention.check.interval.ms=500", "offsets.topic.num.partitions=1",
                    "transaction.state.log.num.partitions=1", f"num.partitions={PARTITIONS}"]
-        self.balsa("up", "--port", PORT, *(part for option in options for part in ("--config", option))).finish()
+        self.up(options)
 
     def stop(self):
         # The examples stop their workers on SIGTERM.

@@ -6,12 +6,58 @@ import dev.balsa.common.error.ErrorReason;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
+import java.util.List;
+import java.util.regex.Pattern;
 
 /** Maps exceptions to an error message, a remedy and an exit code. */
 public final class ErrorMapper {
     private static final String CHECK_HEALTH = "balsa cluster health";
 
+    private record Symptom(Pattern text, String advice) {
+        Symptom(String text, String advice) {
+            this(Pattern.compile(text), advice);
+        }
+    }
+
+    /** Most errors of the operating system are a plain IOException, so only the text tells them apart. */
+    private static final List<Symptom> SYMPTOMS = List.of(
+            new Symptom("Address already in use", "another port, or stop the process that uses it"),
+            new Symptom(
+                    "cannot listen on|UnknownHostException|ConnectException|SocketException|SocketTimeoutException",
+                    "check the address and the network"),
+            new Symptom("Too many open files", "a higher open file limit"),
+            new Symptom("OutOfMemoryError|insufficient memory|Could not reserve enough space", "again with more memory"),
+            new Symptom(
+                    "No space left on device|Disk quota exceeded|File too large|Input/output error|Read-only file system"
+                            + "|(Is|Not) a directory|FileNotFoundException|java\\.nio\\.file\\.\\w+Exception",
+                    "check the path and the disk"));
+
     private ErrorMapper() {}
+
+    /**
+     * Maps an I/O error by its causes. One that wraps a {@link CommandFailure} is reported as that.
+     *
+     * @param otherwise the remedy if the causes suggest none
+     */
+    public static CommandFailure of(IOException problem, String otherwise) {
+        StringBuilder causes = new StringBuilder();
+        for (Throwable cause = problem; cause != null; cause = cause.getCause()) {
+            if (cause instanceof CommandFailure failure) {
+                return failure;
+            }
+            causes.append(cause).append('\n');
+        }
+        return new CommandFailure(ExitCode.FAILED, message(problem), adviceFor(causes.toString(), otherwise));
+    }
+
+    /** Returns the remedy for an error of the operating system or the JVM that the text mentions. */
+    public static String adviceFor(String text, String otherwise) {
+        return SYMPTOMS.stream()
+                .filter(symptom -> symptom.text().matcher(text).find())
+                .map(Symptom::advice)
+                .findFirst()
+                .orElse(otherwise);
+    }
 
     /** @throws RuntimeException the given exception, if it indicates a bug */
     public static CommandFailure of(Exception problem) {
@@ -29,7 +75,7 @@ public final class ErrorMapper {
                         ExitCode.FAILED,
                         "permission denied: " + denied.getMessage(),
                         "check the owner and mode of the path");
-            case IOException io -> new CommandFailure(ExitCode.FAILED, message(io), "check the path and the disk");
+            case IOException io -> of(io, "again after correcting this cause");
             case RuntimeException bug -> throw bug;
             default -> new CommandFailure(ExitCode.FAILED, message(problem), "balsa --help");
         };

@@ -1,8 +1,10 @@
 package dev.balsa.system;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.balsa.chaos.cluster.ProcessCluster;
+import dev.balsa.system.support.LoopThreads;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -11,8 +13,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Three broker processes start on this machine, and keep records across a restart. This is the only cluster that {@code
- * mvn verify} runs in real time, so it asserts nothing that depends on timing.
+ * Three broker processes start on this machine, with one event loop and with two, and keep records across a restart.
+ * This is the only cluster that {@code mvn verify} runs in real time, so it asserts nothing that depends on timing.
  */
 class SmokeTest {
     private static final String RECORDS = "one\ntwo\nthree\n";
@@ -24,8 +26,16 @@ class SmokeTest {
                 .commandTimeout(Duration.ofMinutes(10))) {
             cluster.up();
             cluster.balsa("topic", "create", "smoke").expectSuccess();
+            // Gives each event loop a group.
+            cluster.balsa("topic", "create", "spread", "--partitions", "4").expectSuccess();
             cluster.balsa(new ByteArrayInputStream(RECORDS.getBytes(StandardCharsets.UTF_8)), "produce", "smoke")
                     .expectSuccess();
+
+            for (int id = 1; id <= cluster.brokers(); id++) {
+                Path log = cluster.broker(id).log();
+                List<String> expected = LoopThreads.expected(cluster.eventLoops(id));
+                await().atMost(Duration.ofMinutes(2)).untilAsserted(() -> assertEquals(expected, LoopThreads.of(log)));
+            }
 
             cluster.killAll();
             cluster.up();

@@ -24,6 +24,18 @@ public final class ClusterHealth {
     /** @throws IOException on a timeout, with the last observed state */
     public static void await(BalsaAdmin admin, Duration timeout, Predicate<ClusterDescription> isHealthy)
             throws IOException {
+        await(admin, timeout, isHealthy, () -> {});
+    }
+
+    /** Throws if the cluster cannot become healthy. */
+    public interface Precondition {
+        void check() throws IOException;
+    }
+
+    /** Also checks a precondition after each failed attempt. */
+    public static void await(
+            BalsaAdmin admin, Duration timeout, Predicate<ClusterDescription> isHealthy, Precondition precondition)
+            throws IOException {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
         String last = "no response";
         while (System.nanoTime() - deadlineNanos < 0) {
@@ -39,6 +51,7 @@ public final class ClusterHealth {
             } catch (BalsaException e) {
                 last = String.valueOf(e.getMessage());
             }
+            precondition.check();
             LockSupport.parkNanos(POLL_NANOS);
         }
         throw new IOException("The cluster did not become healthy within " + timeout.toMillis() + " ms: " + last);

@@ -24,7 +24,8 @@ import java.util.stream.IntStream;
 
 /**
  * A cluster started by {@code balsa up} from this JVM's class path, with its own directory and ports. Its processes are
- * killed on {@link #close} or JVM exit. If a run is killed, the next run in the same directory cleans up.
+ * killed on {@link #close} or JVM exit. If a run is killed, the next run in the same directory cleans up. The
+ * brokers differ in their {@link BrokerCores}, by the system property {@code seed}.
  */
 public final class ProcessCluster implements AutoCloseable {
     /**
@@ -36,6 +37,7 @@ public final class ProcessCluster implements AutoCloseable {
     private static final String DISTRIBUTION = "balsa.distribution";
     private static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable=";
 
+    private final long seed = Long.getLong("seed", 1);
     private final Path home;
     private volatile int brokers;
     private final LocalPorts ports;
@@ -43,6 +45,7 @@ public final class ProcessCluster implements AutoCloseable {
     private final ExitHook cleanUp;
     private volatile Map<String, String> variables = Map.of();
     private volatile boolean isSecure;
+    private volatile boolean seesAllCores;
     private volatile Supplier<List<String>> launcher = ProcessCluster::launcher;
     private volatile Duration commandTimeout = Duration.ofMinutes(2);
 
@@ -84,8 +87,17 @@ public final class ProcessCluster implements AutoCloseable {
         return this;
     }
 
-    /** Runs the brokers and commands of an unpacked distribution instead of those of {@link #launcher()}. */
+    /** Returns the number of event loops that a broker has, except after {@link #from}. */
+    public int eventLoops(int brokerId) {
+        return BrokerCores.eventLoops(seed, brokerId);
+    }
+
+    /**
+     * Runs the brokers and commands of an unpacked distribution instead of those of {@link #launcher()}, for a
+     * benchmark. The brokers see all cores of the machine.
+     */
     public ProcessCluster from(Path distribution) {
+        seesAllCores = true;
         launcher = () -> List.of(distribution.resolve("bin/balsa").toString());
         return this;
     }
@@ -120,6 +132,10 @@ public final class ProcessCluster implements AutoCloseable {
                 directory().toString()));
         if (!Files.exists(directory().resolve("cluster.properties"))) {
             arguments.addAll(List.of("--port", Integer.toString(ports.first())));
+        }
+        for (int id = 1; id <= brokers && !seesAllCores; id++) {
+            Files.createDirectories(brokerDirectory(id));
+            Files.writeString(broker(id).jvmOptions(), BrokerCores.jvmOption(seed, id));
         }
         if (isSecure) {
             arguments.add("--secure");
@@ -170,7 +186,12 @@ public final class ProcessCluster implements AutoCloseable {
     public Process start(int brokerId, Map<String, String> environment) throws IOException {
         List<String> command = new ArrayList<>(launcher.get());
         command.addAll(List.of("server", "start", "--config"));
-        return broker(brokerId).start(command, environment);
+        Map<String, String> all = new HashMap<>(environment);
+        if (!seesAllCores) {
+            // The launcher may be a script, so the option cannot be an argument.
+            all.merge("JDK_JAVA_OPTIONS", BrokerCores.jvmOption(seed, brokerId), (given, cores) -> given + " " + cores);
+        }
+        return broker(brokerId).start(command, all);
     }
 
     public BrokerProcess broker(int brokerId) {

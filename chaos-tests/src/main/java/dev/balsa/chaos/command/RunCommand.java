@@ -22,9 +22,9 @@ import dev.balsa.chaos.run.ChaosRun;
 import dev.balsa.chaos.run.PlanShrinker;
 import dev.balsa.chaos.run.RunOptions;
 import dev.balsa.chaos.run.Scenario;
-import dev.balsa.chaos.workload.CompactionLoad;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
+import dev.balsa.cli.ErrorMapper;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
 import dev.balsa.cli.Units;
@@ -154,11 +154,22 @@ final class RunCommand implements Callable<Integer> {
         requireInRange("--network", network, 1, 249);
         requireInRange("--tries", tries, 0, 1_000);
         requireInRange("--try-minutes", tryMinutes, 1, 1_440);
-        if (secure && load.kinds().stream().anyMatch(LoadKind::usesKafkaListener)) {
-            throw new CommandFailure(
-                    ExitCode.USAGE, "the workloads kafka and queues cannot log in", "another --load, or no --secure");
+        for (LoadKind kind : load.kinds()) {
+            if (secure && kind.usesKafkaListener()) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "the workload " + kind.text() + " cannot log in, so it cannot run with --secure",
+                        "another --load, or no --secure");
+            }
         }
         Plan plan = plan(load.kinds());
+        if (PlanGenerator.kindsOf(plan).contains(FaultKind.STORE_OUTAGE)
+                && load.kinds().stream().noneMatch(LoadKind::usesObjectStore)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "the plan has a store-outage, but no workload uses the object store",
+                    "a --load with tiering or backups");
+        }
         Path directory = (output != null ? output : Path.of("chaos-" + plan.seed())).toAbsolutePath();
         Files.createDirectories(directory);
         List<String> privileged = privilegedFaults(plan);
@@ -173,7 +184,7 @@ final class RunCommand implements Callable<Integer> {
         Files.write(planCopy, PlanText.lines(plan));
         Path history = directory.resolve(HistoryReporter.FILE);
         RunOptions options = options(plan, directory.resolve("cluster"), replay(planCopy));
-        new ChaosRun(options, line -> terminal.line("seed " + plan.seed() + ": " + line)).run(history);
+        run(new ChaosRun(options, line -> terminal.line("seed " + plan.seed() + ": " + line)), options, history);
         CheckResult checkResult = HistoryReporter.checkAndReport(history, directory, terminal);
         terminal.line("reproduce: " + options.replay());
         Set<Anomaly> anomalies = HistoryReporter.found(checkResult);
@@ -181,6 +192,17 @@ final class RunCommand implements Callable<Integer> {
             shrink(plan, anomalies, directory);
         }
         return HistoryReporter.exitCode(checkResult);
+    }
+
+    private static void run(ChaosRun run, RunOptions options, Path history) throws InterruptedException {
+        try {
+            run.run(history);
+        } catch (IOException e) {
+            throw ErrorMapper.of(
+                    e,
+                    "read the brokers' logs in " + options.lab().home() + "; balsa chaos report " + history
+                            + " checks the run up to here");
+        }
     }
 
     private static List<String> privilegedFaults(Plan plan) {
@@ -200,9 +222,6 @@ final class RunCommand implements Callable<Integer> {
                 LabSettings.of(home, brokers, privilegedFaults(plan).isEmpty() ? LabSettings.PLAIN_PROCESSES : network);
         if (secure) {
             lab = lab.secure();
-        }
-        if (load.kinds().contains(LoadKind.COMPACTION)) {
-            lab = lab.withOptions(CompactionLoad.BROKER_OPTIONS);
         }
         return new RunOptions(
                 scenario,
@@ -228,7 +247,8 @@ final class RunCommand implements Callable<Integer> {
         PlanShrinker.Trial trial = smaller -> {
             Files.deleteIfExists(attempt);
             AnomalyMonitor watch = new AnomalyMonitor(attempt, wanted);
-            new ChaosRun(options(smaller, directory.resolve("try"), ""), watch, line -> {}).run(attempt);
+            RunOptions options = options(smaller, directory.resolve("try"), "");
+            run(new ChaosRun(options, watch, line -> {}), options, attempt);
             Set<Anomaly> found = HistoryReporter.found(HistoryChecker.check(HistoryFile.open(attempt)));
             if (found.stream().anyMatch(wanted::contains)) {
                 anomaliesOfSmallest.clear();
@@ -266,7 +286,7 @@ final class RunCommand implements Callable<Integer> {
                 .orElseThrow(() ->
                         new CommandFailure(ExitCode.USAGE, "there is no scenario " + scenario, "balsa chaos list"));
         if (chosen == Scenario.OPERATOR) {
-            requireInRange("--brokers", brokers, 3, 9);
+            requireInRange("--brokers of the scenario operator", brokers, 3, 9);
         }
         long chosenSeed = seed != null ? seed : ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
         Plan plan = validator.retainValid(chosen.plan(

@@ -8,6 +8,7 @@ import dev.balsa.chaos.kit.cluster.Janitor;
 import dev.balsa.chaos.kit.control.TestKit;
 import dev.balsa.chaos.kit.json.ControlException;
 import dev.balsa.cli.CommandFailure;
+import dev.balsa.cli.ErrorMapper;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Units;
 import java.io.IOException;
@@ -78,14 +79,13 @@ final class TestClusterOptions {
         }
     }
 
-    private static int run(Session session, TestKit kit) throws IOException {
+    private int run(Session session, TestKit kit) throws IOException {
         try {
             return session.run(kit);
         } catch (ControlException | BrokerRpc.RpcException e) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
-                    String.valueOf(e.getMessage()),
-                    "the same command with --log FILE keeps the brokers' log");
+            String message = String.valueOf(e.getMessage());
+            String readLog = log == null ? "the same command with --log FILE keeps the brokers' log" : "read " + log;
+            throw new CommandFailure(ExitCode.FAILED, message, ErrorMapper.adviceFor(message, readLog));
         }
     }
 

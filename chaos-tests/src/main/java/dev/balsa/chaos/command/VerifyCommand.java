@@ -7,6 +7,7 @@ import dev.balsa.chaos.remote.VerifyRun;
 import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.CommandFailure;
 import dev.balsa.cli.Connection;
+import dev.balsa.cli.ErrorMapper;
 import dev.balsa.cli.ExitCode;
 import dev.balsa.cli.Terminal;
 import dev.balsa.cli.Units;
@@ -98,7 +99,7 @@ final class VerifyCommand implements Callable<Integer> {
         // A unique name isolates this run from leftovers of earlier runs, even with the same seed.
         String name = "balsa-verify-" + Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
         Path history = directory.resolve(HistoryReporter.FILE);
-        new VerifyRun(
+        VerifyRun run = new VerifyRun(
                         new VerifyOptions(
                                 client,
                                 name,
@@ -109,8 +110,12 @@ final class VerifyCommand implements Callable<Integer> {
                                 kinds,
                                 !noFaults,
                                 replay(client, chosenSeed)),
-                        terminal::progress)
-                .run(history);
+                        terminal::progress);
+        try {
+            run.run(history);
+        } catch (IOException e) {
+            throw ErrorMapper.of(e, "balsa cluster health");
+        }
         CheckResult checkResult = HistoryReporter.checkAndReport(history, directory, terminal);
         checkResult.verdicts().forEach(verdict -> terminal.line(line(verdict)));
         return switch (checkResult.outcome()) {

@@ -1,16 +1,19 @@
 package dev.balsa.chaos.lab;
 
+import dev.balsa.broker.server.BrokerLogging;
 import dev.balsa.chaos.disk.BrokerDisk;
 import dev.balsa.chaos.disk.FaultPage;
+import dev.balsa.cli.CommandFailure;
+import dev.balsa.cli.ExitCode;
+import dev.balsa.cli.local.BrokerLog;
 import dev.balsa.cli.local.BrokerProcess;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,14 +27,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BrokerHost implements AutoCloseable {
     private static final String MAIN = LabBrokerMain.class.getName();
-    private static final long STOP_TIMEOUT_SECONDS = 30;
+    private static final long STOP_TIMEOUT_SECONDS = 120;
 
     /** The exit code of a broker that failed to start. The message below is logged if its journal lost synced data. */
     private static final int NOT_STARTED = 1;
 
     private static final String STARTED = "Node - started in ";
     private static final String EMPTY_DISK_HINT = "start with an empty one and let this broker join as a new replica";
-    private static final int LOG_TAIL_BYTES = 4_096;
 
     /** Notified of every process exit, on a separate thread. */
     public interface ExitListener {
@@ -67,10 +69,9 @@ public final class BrokerHost implements AutoCloseable {
     private final List<String> launcher;
     private final Map<String, String> environment;
     private final ExitListener exits;
-    private @Nullable Run run;
+    private volatile @Nullable Run run;
     private boolean isClosed;
     private volatile boolean isCorrupted;
-    private long logBytesAtStart;
     private volatile boolean isMisconfigured;
     private final AtomicInteger disruptions = new AtomicInteger();
     private volatile Operator operator = NO_OPERATOR;
@@ -78,24 +79,54 @@ public final class BrokerHost implements AutoCloseable {
     /** One broker process. An exit must be marked as expected before it happens. */
     private final class Run {
         private final Process process;
+        private final BrokerLog log;
+        private final long deadlineNanos = System.nanoTime() + LabCluster.START_TIMEOUT.toNanos();
         private final CompletableFuture<Void> exitReported;
         private volatile boolean isExitExpected;
         private volatile boolean isRestartRequested;
-        private boolean isPaused;
+        private volatile boolean isPaused;
+        private volatile boolean hasStarted;
+        private volatile boolean hasFailed;
 
-        Run(Process process) {
+        Run(Process process, BrokerLog log) {
             this.process = process;
+            this.log = log;
             this.exitReported = process.onExit().thenAccept(this::onProcessExit);
         }
 
         private void onProcessExit(Process process) {
             disruptions.incrementAndGet();
             boolean hasRejectedDisk =
-                    !isExitExpected && process.exitValue() == NOT_STARTED && isCorrupted && wantsEmptyDisk();
-            exits.onExit(id, process.exitValue(), isExitExpected || hasRejectedDisk || isMisconfigured);
+                    !isExitExpected && process.exitValue() == NOT_STARTED && isCorrupted && hasLogged(EMPTY_DISK_HINT);
+            boolean isExpected = isExitExpected || hasRejectedDisk || isMisconfigured;
+            exits.onExit(id, process.exitValue(), isExpected);
+            hasFailed = !isExpected;
             if (hasRejectedDisk || (isRestartRequested && isExitExpected)) {
                 // A thread that kills the process waits for this method, so calling the operator inline could deadlock.
                 Thread.ofVirtual().name("operator-" + id).start(() -> callOperator(hasRejectedDisk));
+            }
+        }
+
+        boolean hasStarted() {
+            if (!hasStarted && hasLogged(STARTED)) {
+                hasStarted = true;
+            }
+            return hasStarted;
+        }
+
+        boolean isRunning() {
+            return process.isAlive() && !isPaused;
+        }
+
+        boolean isOverdue() {
+            return System.nanoTime() - deadlineNanos > 0;
+        }
+
+        private boolean hasLogged(String text) {
+            try {
+                return log.hasLineWith(text);
+            } catch (IOException e) {
+                throw new UncheckedIOException("The server log of broker " + id + " cannot be read", e);
             }
         }
 
@@ -187,25 +218,31 @@ public final class BrokerHost implements AutoCloseable {
         }
     }
 
-    /** Returns whether the process is running, but has not yet recovered its log and started its replicas. */
-    synchronized boolean isStarting() {
-        return isRunning() && !readLogFrom(logBytesAtStart).contains(STARTED);
+    /**
+     * Returns whether the process is running, has not yet recovered its log and started its replicas, and is still
+     * within {@link LabCluster#START_TIMEOUT}. Does not wait for other methods.
+     */
+    public boolean isStarting() {
+        Run current = run;
+        return current != null && current.isRunning() && !current.isOverdue() && !current.hasStarted();
     }
 
-    private boolean wantsEmptyDisk() {
-        return readLogFrom(Math.max(0, log().toFile().length() - LOG_TAIL_BYTES))
-                .contains(EMPTY_DISK_HINT);
-    }
-
-    private String readLogFrom(long position) {
-        try (RandomAccessFile file = new RandomAccessFile(log().toFile(), "r")) {
-            byte[] rest = new byte[Math.toIntExact(file.length() - position)];
-            file.seek(position);
-            file.readFully(rest);
-            return new String(rest, StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException("The server log of broker " + id + " cannot be read", e);
+    /** @throws IOException caused by a {@link CommandFailure} with the broker's own error and remedy */
+    void checkProcess() throws IOException {
+        Run current = run;
+        if (current == null) {
+            return;
         }
+        String problem;
+        if (current.hasFailed) {
+            problem = "exited with code " + current.process.exitValue() + (current.hasStarted() ? "" : " during startup");
+        } else if (current.isRunning() && current.isOverdue() && !current.hasStarted()) {
+            problem = "has not started within " + LabCluster.START_TIMEOUT.toMinutes() + " minutes";
+        } else {
+            return;
+        }
+        CommandFailure failure = current.log.failure(ExitCode.FAILED, "broker " + id + " " + problem);
+        throw new IOException(failure.getMessage(), failure);
     }
 
     /**
@@ -225,10 +262,15 @@ public final class BrokerHost implements AutoCloseable {
         }
         List<String> command = new ArrayList<>(limits == null ? List.of() : limits.launcher());
         command.addAll(launcher);
-        command.addAll(settings.java());
+        command.addAll(settings.java(id));
         command.add(MAIN);
-        logBytesAtStart = log().toFile().length();
-        run = new Run(launched.start(command, environment));
+        // The harness reads the log, so the brokers must not inherit settings that hide or move its lines.
+        Map<String, String> variables = new HashMap<>(environment);
+        variables.put("BALSA_LOG_LEVEL", "debug".equalsIgnoreCase(System.getenv("BALSA_LOG_LEVEL")) ? "debug" : "info");
+        variables.put("BALSA_LOG_FORMAT", "text");
+        variables.put(BrokerLogging.FILE_VARIABLE, "");
+        BrokerLog log = BrokerLog.fromEndOf(log());
+        run = new Run(launched.start(command, variables), log);
     }
 
     /** Sends SIGKILL and waits for the exit. */
@@ -316,7 +358,7 @@ public final class BrokerHost implements AutoCloseable {
 
     public synchronized boolean isRunning() {
         Run current = run;
-        return current != null && current.process.isAlive() && !current.isPaused;
+        return current != null && current.isRunning();
     }
 
     public synchronized @Nullable Long pid() {

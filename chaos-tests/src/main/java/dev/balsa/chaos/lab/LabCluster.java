@@ -10,8 +10,6 @@ import dev.balsa.chaos.net.BrokerNetwork;
 import dev.balsa.chaos.net.Loopback;
 import dev.balsa.chaos.net.NetworkLab;
 import dev.balsa.chaos.plan.Misconfiguration;
-import dev.balsa.chaos.workload.SessionReader;
-import dev.balsa.chaos.workload.TieredTopics;
 import dev.balsa.client.admin.BalsaAdmin;
 import dev.balsa.common.net.Endpoint;
 import java.io.IOException;
@@ -21,7 +19,6 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,7 +36,9 @@ import org.jspecify.annotations.Nullable;
  * killed with SIGKILL, the next cluster with the same home and network cleans up.
  */
 public final class LabCluster implements AutoCloseable {
-    private static final int CONTROLLERS = 3;
+    /** The time that a broker has to start, and then to catch up. Only a hang should exceed it, not a slow machine. */
+    public static final Duration START_TIMEOUT = Duration.ofMinutes(5);
+
     private static final long SHORT_TIMEOUT_MS = 2_000;
 
     /** A health check waits up to three seconds for slow replicas, and as long again for an election. */
@@ -51,8 +50,6 @@ public final class LabCluster implements AutoCloseable {
     private final Map<Integer, BrokerHost> hosts = new LinkedHashMap<>();
 
     private final ExitHook cleanUp;
-    private boolean servesKafka;
-    private boolean hasStore;
     private int storeOutages;
     private LabSecurity security = LabSecurity.NONE;
 
@@ -106,6 +103,10 @@ public final class LabCluster implements AutoCloseable {
                     .toList();
             security = LabSecurity.create(settings.home(), addresses, String.join(",", endpoints));
         }
+        if (settings.hasStore()) {
+            Files.createDirectories(settings.home().resolve("objects"));
+            linkStore();
+        }
 
         for (int id = 1; id <= settings.brokers(); id++) {
             Path home = settings.home().resolve("broker-" + id);
@@ -139,28 +140,10 @@ public final class LabCluster implements AutoCloseable {
                 exits);
     }
 
-    /** Gives every broker a Kafka listener, from its next start. */
-    public void enableKafkaListeners() throws IOException {
-        servesKafka = true;
-        for (int id : hosts.keySet()) {
-            configure(id, Misconfiguration.NONE);
-        }
-    }
-
-    /** Gives the brokers a directory as their object store, from their next start. */
-    public void enableObjectStore() throws IOException {
-        hasStore = true;
-        Files.createDirectories(settings.home().resolve("objects"));
-        linkStore();
-        for (int id : hosts.keySet()) {
-            configure(id, Misconfiguration.NONE);
-        }
-    }
-
     /** Makes the object store disappear, as if it were unmounted, until every outage has ended. */
     public synchronized void beginStoreOutage() throws IOException {
         storeOutages++;
-        Files.deleteIfExists(storeLink());
+        Files.deleteIfExists(settings.storeLink());
     }
 
     public synchronized void endStoreOutage() throws IOException {
@@ -170,60 +153,42 @@ public final class LabCluster implements AutoCloseable {
     }
 
     private void linkStore() throws IOException {
-        Files.createSymbolicLink(storeLink(), Path.of("objects"));
+        Files.createSymbolicLink(settings.storeLink(), Path.of("objects"));
     }
 
-    private Path storeLink() {
-        return settings.home().resolve("store");
-    }
-
-    /** Returns the addresses of the listeners of {@link #enableKafkaListeners}. */
+    /** Returns the addresses of the Kafka listeners, which exist if a workload uses them. */
     public String kafkaBootstrap() {
         return hosts.keySet().stream().map(network::kafkaEndpoint).collect(Collectors.joining(","));
     }
 
     /** Writes a broker's configuration file, which takes effect at its next start. */
     public void configure(int id, Misconfiguration mistake) throws IOException {
-        int controllers = Math.min(CONTROLLERS, settings.brokers());
-        List<String> lines = new ArrayList<>(List.of(
-                "node.id=" + id,
-                "broker.rack=" + SessionReader.rackOf(id),
-                "process.roles=" + (id <= controllers ? "controller,broker" : "broker"),
-                "log.dir=" + host(id).disk().data()));
-        mistake.options(id, controllers, network::endpoint, network::peerEndpoint)
-                .forEach((key, value) -> lines.add(key + "=" + value));
-        if (hasStore) {
-            TieredTopics.brokerOptions("file:" + storeLink()).forEach((key, value) -> lines.add(key + "=" + value));
-        }
-        if (servesKafka) {
-            lines.add("kafka.listener=" + network.kafkaEndpoint(id));
-            // Every new coordinator restarts the sessions, so under frequent faults a long one would never expire.
-            lines.add("group.consumer.session.timeout.ms=6000");
-        }
-        security.broker().forEach((key, value) -> lines.add(key + "=" + value));
-        lines.addAll(settings.configs());
+        List<String> lines = new BrokerOptions(settings, network, security)
+                .lines(id, host(id).disk().data(), mistake);
         host(id).writeConfig(lines, mistake != Misconfiguration.NONE);
     }
 
-    /** Waits, for a minute at most, until every running process has started far enough to open its peer port. */
+    /** Waits until every starting process has opened its peer port, or has used up {@link #START_TIMEOUT}. */
     public void awaitListening() {
-        waitWhile(host -> host.isRunning() && refusesConnections(host.id()));
+        waitWhile(host -> host.isStarting() && refusesConnections(host.id()));
     }
 
-    /**
-     * Waits, for a minute at most, until every running process has recovered its log and started its replicas. Does not
-     * wait for connections or elections.
-     */
+    /** Waits until no broker {@linkplain BrokerHost#isStarting is starting}, but not for connections or elections. */
     public void awaitStarted() {
         waitWhile(BrokerHost::isStarting);
     }
 
+    /** Returns the ids of the brokers that {@linkplain BrokerHost#isStarting are starting}. */
+    public List<Integer> startingBrokers() {
+        return hosts.values().stream()
+                .filter(BrokerHost::isStarting)
+                .map(BrokerHost::id)
+                .toList();
+    }
+
     private void waitWhile(Predicate<BrokerHost> condition) {
-        long deadlineNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
         for (BrokerHost host : hosts.values()) {
-            while (condition.test(host)
-                    && System.nanoTime() - deadlineNanos < 0
-                    && !Thread.currentThread().isInterrupted()) {
+            while (condition.test(host) && !Thread.currentThread().isInterrupted()) {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
             }
         }
@@ -303,11 +268,18 @@ public final class LabCluster implements AutoCloseable {
     /**
      * Waits until every broker is alive and every partition has a leader and is fully replicated.
      *
-     * @throws IOException on a timeout, with the last observed state
+     * @throws IOException on a timeout, with the last observed state, or as {@link #checkBrokers} does
      */
     public void awaitHealth(Duration timeout) throws IOException {
         try (BalsaAdmin admin = admin(HEALTH_TIMEOUT_MS)) {
-            ClusterHealth.await(admin, timeout, ClusterHealth.isComplete(hosts.size()));
+            ClusterHealth.await(admin, timeout, ClusterHealth.isComplete(hosts.size()), this::checkBrokers);
+        }
+    }
+
+    /** @throws IOException with a broker's own error, if it has exited without a reason or has not started in time */
+    public void checkBrokers() throws IOException {
+        for (BrokerHost host : hosts.values()) {
+            host.checkProcess();
         }
     }
 

@@ -1,13 +1,14 @@
 package dev.balsa.chaos.lab;
 
+import dev.balsa.chaos.cluster.BrokerCores;
 import dev.balsa.chaos.cluster.ClassArchive;
-import dev.balsa.chaos.disk.BrokerDisk;
+import dev.balsa.chaos.workload.LoadKind;
 import dev.balsa.cli.local.JvmCommandLine;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 
 /**
  * Settings of a cluster under test.
@@ -16,7 +17,8 @@ import java.util.Map;
  * @param brokers number of brokers, at least 1; up to three are controllers
  * @param network network number, unique among the clusters running on this machine, or {@link #PLAIN_PROCESSES}
  * @param diskBytes size of each broker's volume
- * @param configs broker options, each as {@code key=value}
+ * @param loads the workloads that the brokers must support
+ * @param seed decides the brokers' {@link BrokerCores}
  * @param patches class directories prepended to the brokers' class path
  * @param isShortLived whether to disable the optimizing JIT compiler
  * @param isSecure whether the brokers use TLS, authentication and ACLs
@@ -26,7 +28,8 @@ public record LabSettings(
         int brokers,
         int network,
         long diskBytes,
-        List<String> configs,
+        Set<LoadKind> loads,
+        long seed,
         List<Path> patches,
         boolean isShortLived,
         boolean isSecure) {
@@ -37,27 +40,12 @@ public record LabSettings(
 
     public LabSettings {
         home = home.toAbsolutePath();
-        configs = List.copyOf(configs);
+        loads = Set.copyOf(loads);
         patches = List.copyOf(patches);
     }
 
-    /** Returns defaults with journals small enough to be recycled many times per minute. */
     public static LabSettings of(Path home, int brokers, int network) {
-        return new LabSettings(
-                home,
-                brokers,
-                network,
-                DISK_BYTES,
-                List.of(
-                        "journal.file.bytes=8MiB",
-                        "journal.files=4",
-                        "segment.bytes=4MiB",
-                        "replica.copy.min.lag.bytes=16KiB",
-                        "shutdown.timeout.ms=3000",
-                        BrokerDisk.BUFFERED_JOURNAL_OPTION),
-                List.of(),
-                false,
-                false);
+        return new LabSettings(home, brokers, network, DISK_BYTES, Set.of(), /* seed= */ 0, List.of(), false, false);
     }
 
     /**
@@ -65,26 +53,33 @@ public record LabSettings(
      * cores: without it, a short run completes three times as many operations.
      */
     public LabSettings shortLived() {
-        return new LabSettings(home, brokers, network, diskBytes, configs, patches, true, isSecure);
+        return new LabSettings(home, brokers, network, diskBytes, loads, seed, patches, true, isSecure);
     }
 
     /** Enables TLS, authentication and ACLs. */
     public LabSettings secure() {
-        return new LabSettings(home, brokers, network, diskBytes, configs, patches, isShortLived, true);
+        return new LabSettings(home, brokers, network, diskBytes, loads, seed, patches, isShortLived, true);
     }
 
-    /** Adds broker options. */
-    public LabSettings withOptions(Map<String, String> options) {
-        List<String> all = new ArrayList<>(configs);
-        options.forEach((key, value) -> all.add(key + "=" + value));
-        return new LabSettings(home, brokers, network, diskBytes, all, patches, isShortLived, isSecure);
+    /** Adapts the brokers to the workloads and the seed of a run. */
+    public LabSettings forRun(Set<LoadKind> runLoads, long runSeed) {
+        return new LabSettings(home, brokers, network, diskBytes, runLoads, runSeed, patches, isShortLived, isSecure);
     }
 
     /** Prepends a class directory to the brokers' class path. */
     public LabSettings patchedBy(Path classes) {
         List<Path> all = new ArrayList<>(patches);
         all.add(classes.toAbsolutePath());
-        return new LabSettings(home, brokers, network, diskBytes, configs, all, isShortLived, isSecure);
+        return new LabSettings(home, brokers, network, diskBytes, loads, seed, all, isShortLived, isSecure);
+    }
+
+    boolean hasStore() {
+        return loads.stream().anyMatch(LoadKind::usesObjectStore);
+    }
+
+    /** Returns the symbolic link through which the brokers reach the object store. */
+    Path storeLink() {
+        return home.resolve("store");
     }
 
     boolean isPlain() {
@@ -92,9 +87,10 @@ public record LabSettings(
     }
 
     /** Returns the JVM command line of a broker, using this JVM's class path. */
-    List<String> java() {
+    List<String> java(int broker) {
         List<String> command =
                 new ArrayList<>(JvmCommandLine.SERVER.jvm("-Xms96m", "-Xmx512m", "-XX:+ExitOnOutOfMemoryError"));
+        command.add(BrokerCores.jvmOption(seed, broker));
         if (isShortLived) {
             command.add(1, "-XX:TieredStopAtLevel=1");
         }

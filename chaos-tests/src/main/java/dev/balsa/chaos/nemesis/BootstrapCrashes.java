@@ -15,7 +15,6 @@ import java.util.List;
 /** Starts a new cluster of real processes, and kills and restarts brokers while they create it. */
 public final class BootstrapCrashes {
     private static final long STEP_MS = 10;
-    private static final long START_TIMEOUT_MS = 60_000;
 
     private BootstrapCrashes() {}
 
@@ -28,9 +27,7 @@ public final class BootstrapCrashes {
                     ? 1 + pick % cluster.hosts().size()
                     : ((Target.Broker) planned.target()).id();
             BrokerHost host = cluster.host(broker);
-            for (long waitedMs = 0;
-                    waitedMs < START_TIMEOUT_MS && !Files.exists(host.disk().data());
-                    waitedMs += STEP_MS) {
+            while (host.isStarting() && !Files.exists(host.disk().data())) {
                 PlanTime.elapse(STEP_MS);
             }
             PlanTime.elapse(STEP_MS * planned.fault().get(Parameter.STEP));

@@ -26,7 +26,7 @@ final class HealthMonitor implements AutoCloseable {
     private static final int REPLICAS = 3;
     private static final long INTERVAL_MS = 500;
     private static final long REQUEST_TIMEOUT_MS = 5_000;
-    private static final long WAIT_TIMEOUT_MS = 90_000;
+    private static final long WAIT_TIMEOUT_MS = LabCluster.START_TIMEOUT.toMillis();
 
     private final LabCluster cluster;
     private final HistoryWriter history;
@@ -49,11 +49,12 @@ final class HealthMonitor implements AutoCloseable {
      * Blocks until a health check succeeds.
      *
      * @param clearsQuarantine whether to resolve a reported divergence by removing that broker's quarantined data
-     * @throws IOException on a timeout, with the remaining problems
+     * @throws IOException on a timeout, with the remaining problems, or if a broker has failed
      */
     void awaitHealthy(boolean clearsQuarantine) throws IOException, InterruptedException {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(WAIT_TIMEOUT_MS);
         for (List<Problem> problems = check(); !problems.isEmpty(); problems = check()) {
+            cluster.checkBrokers();
             if (System.nanoTime() - deadlineNanos > 0) {
                 throw new IOException(
                         "The cluster did not become healthy within " + WAIT_TIMEOUT_MS + " ms: " + problems);

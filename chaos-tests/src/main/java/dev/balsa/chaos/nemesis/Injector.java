@@ -9,7 +9,6 @@ import dev.balsa.chaos.net.Undo;
 import dev.balsa.chaos.plan.Fault;
 import dev.balsa.chaos.plan.Parameter;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -19,8 +18,6 @@ import java.util.concurrent.Future;
 
 /** Injects faults into the brokers of a lab cluster. Thread-safe; faults may overlap, even on one broker. */
 final class Injector implements Injection {
-    private static final Duration IN_SYNC_TIMEOUT = Duration.ofSeconds(60);
-
     private final LabCluster cluster;
     private final Downtime downtime;
     private final long seed;
@@ -197,7 +194,7 @@ final class Injector implements Injection {
     private Undo rollingRestart(List<BrokerHost> hosts) throws IOException, InterruptedException {
         for (BrokerHost host : hosts) {
             takeDown(List.of(host), BrokerHost::stop, _ -> {}).undo();
-            cluster.awaitHealth(IN_SYNC_TIMEOUT);
+            cluster.awaitHealth(LabCluster.START_TIMEOUT);
         }
         return () -> {};
     }

@@ -17,12 +17,10 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** Executes an {@link OperatorScript} on real broker processes. Thread-safe; scripts may overlap. */
 record LabOperator(LabCluster cluster, Downtime downtime, HealthMonitor health) {
     private static final String BACKUP = "backup";
-    private static final long RECOVERY_TIMEOUT_MS = 60_000;
     private static final long RETRY_MS = 300;
 
     /** Blocks until the last step has completed. */
@@ -59,7 +57,7 @@ record LabOperator(LabCluster cluster, Downtime downtime, HealthMonitor health) 
 
     /** Runs the operator's command, and repeats it while the wiped brokers are still joining. */
     private void recover() throws IOException, InterruptedException {
-        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(RECOVERY_TIMEOUT_MS);
+        long deadlineNanos = System.nanoTime() + LabCluster.START_TIMEOUT.toNanos();
         List<String> arguments =
                 new ArrayList<>(List.of("cluster", "recover", "--execute", "--bootstrap", cluster.bootstrap()));
         cluster.operatorSecurity().forEach((key, value) -> arguments.addAll(List.of("-X", key + "=" + value)));
@@ -69,6 +67,7 @@ record LabOperator(LabCluster cluster, Downtime downtime, HealthMonitor health) 
             if (Balsa.commandLine().setOut(out).setErr(out).execute(arguments.toArray(String[]::new)) == 0) {
                 return;
             }
+            cluster.checkBrokers();
             if (System.nanoTime() - deadlineNanos > 0) {
                 throw new IOException("balsa cluster recover failed: " + output);
             }

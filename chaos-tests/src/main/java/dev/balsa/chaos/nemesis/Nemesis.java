@@ -12,6 +12,7 @@ import dev.balsa.chaos.plan.OperatorScript;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlannedFault;
 import dev.balsa.chaos.plan.Target;
+import dev.balsa.chaos.workload.Load;
 import dev.balsa.client.admin.BalsaAdmin;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,13 +26,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Injects the faults of a plan on schedule. A fault whose target cannot be resolved, for example because there is no
- * leader, is recorded as failed and not counted. Any other failure is a harness error and aborts the run.
+ * Injects the faults of a plan, by the clock of a {@link Pacer}. A fault whose target cannot be resolved, for example
+ * because there is no leader, is recorded as failed and not counted. Any other failure aborts the run.
  */
 public final class Nemesis implements AutoCloseable {
     private static final Set<FaultKind> UNPRIVILEGED = Set.of(
@@ -49,19 +50,19 @@ public final class Nemesis implements AutoCloseable {
     private final Targets targets;
     private final Injection injection;
     private final HistoryWriter history;
-    private final IntConsumer crashClient;
+    private final Load load;
     private final @Nullable LabOperator operator;
     private final ExecutorService executor = Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name("nemesis-", 0).factory());
 
     /** Injects faults into a lab cluster, and records its health verdicts next to the actual state of {@code topic}. */
-    public Nemesis(LabCluster cluster, HistoryWriter history, long seed, String topic, IntConsumer crashClient) {
+    public Nemesis(LabCluster cluster, HistoryWriter history, long seed, String topic, Load load) {
         Downtime downtime = new Downtime();
 
         this.targets = new Targets(cluster.hosts().stream().map(BrokerHost::id).toList(), cluster::admin);
         this.injection = new Injector(cluster, downtime, seed);
         this.history = history;
-        this.crashClient = crashClient;
+        this.load = load;
         this.operator = new LabOperator(cluster, downtime, new HealthMonitor(cluster, history, topic));
     }
 
@@ -70,18 +71,17 @@ public final class Nemesis implements AutoCloseable {
      *
      * @param brokers all broker ids
      * @param admins creates admin clients with short timeouts
-     * @param crashClient crashes the client with an index and starts a replacement, without blocking
      */
     public Nemesis(
             List<Integer> brokers,
             Supplier<BalsaAdmin> admins,
             Injection injection,
             HistoryWriter history,
-            IntConsumer crashClient) {
+            Load load) {
         this.targets = new Targets(brokers, admins);
         this.injection = injection;
         this.history = history;
-        this.crashClient = crashClient;
+        this.load = load;
         this.operator = null;
     }
 
@@ -115,37 +115,37 @@ public final class Nemesis implements AutoCloseable {
      * Runs the plan until its duration has elapsed and every fault is healed. Returns the number of faults injected.
      *
      * @param shouldStop polled on the calling thread; true stops the run, leaving faults active
+     * @param progress receives a line whenever the plan waits
      */
-    public int run(Plan plan, BooleanSupplier shouldStop) throws IOException, InterruptedException {
-        long startNanos = System.nanoTime();
+    public int run(Plan plan, BooleanSupplier shouldStop, Consumer<String> progress)
+            throws IOException, InterruptedException {
+        Pacer pacer = new Pacer(
+                () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()),
+                operator == null ? List::of : operator.cluster()::startingBrokers,
+                progress);
         List<Future<Boolean>> running = new ArrayList<>();
         BooleanSupplier isAborted = () -> shouldStop.getAsBoolean() || failed(running);
-        BooleanSupplier isIdle = () -> running.stream().allMatch(Future::isDone);
         boolean hasCorruptedDisk = false;
         for (PlannedFault planned : plan.underLoad()) {
             FaultKind kind = planned.fault().kind();
-            // Other faults can delay a repair beyond the plan's allowance, and no quorum survives two lost disks.
-            boolean awaitsHealth = kind.awaitsHealth() || (kind.corruptsDisk() && hasCorruptedDisk);
-            hasCorruptedDisk |= kind.corruptsDisk();
-            long dueNanos = startNanos + TimeUnit.MILLISECONDS.toNanos(planned.atMs());
-            await(() -> System.nanoTime() - dueNanos >= 0 && (!kind.isExclusive() || isIdle.getAsBoolean()), isAborted);
+            await(() -> pacer.isDue(planned), isAborted);
             if (isAborted.getAsBoolean()) {
                 break;
             }
-            if (awaitsHealth) {
+            // Other faults can delay a repair beyond the plan's allowance, and no quorum survives two lost disks.
+            if (kind.awaitsHealth() || (kind.corruptsDisk() && hasCorruptedDisk)) {
+                progress.accept("fault " + planned.id() + " (" + kind.text() + ") waits until the cluster is healthy");
                 operator().health().awaitHealthy(false);
             }
-            running.add(executor.submit(() -> runFault(planned)));
-            if (kind.isExclusive()) {
-                await(isIdle, isAborted);
-            }
-            if (awaitsHealth) {
-                // The plan's clock stops while a fault waits for a healthy cluster or runs alone.
-                startNanos += System.nanoTime() - dueNanos;
-            }
+            hasCorruptedDisk |= kind.corruptsDisk();
+            Future<Boolean> fault = executor.submit(() -> runFault(planned));
+            running.add(fault);
+            pacer.onBegun(planned, fault::isDone);
         }
-        long endNanos = startNanos + TimeUnit.MILLISECONDS.toNanos(plan.durationMs());
-        await(() -> System.nanoTime() - endNanos >= 0 && isIdle.getAsBoolean(), isAborted);
+        await(() -> pacer.isOver(plan.durationMs()), isAborted);
+        if (pacer.stoppedMs() >= 1_000) {
+            progress.accept("the plan waited for " + pacer.stoppedMs() / 1_000 + " s in total");
+        }
         return plan.duringBootstrap().size() + injected(running);
     }
 
@@ -170,7 +170,7 @@ public final class Nemesis implements AutoCloseable {
             switch (one.state()) {
                 case SUCCESS -> injected += one.resultNow() ? 1 : 0;
                 case FAILED ->
-                    throw new IOException("Fault injection failed: " + one.exceptionNow(), one.exceptionNow());
+                    throw new IOException("a fault could not be carried out: " + one.exceptionNow(), one.exceptionNow());
                 case RUNNING, CANCELLED -> {}
             }
         }
@@ -182,7 +182,7 @@ public final class Nemesis implements AutoCloseable {
         Fault fault = planned.fault();
         if (planned.target() instanceof Target.Client(int pick)) {
             record(planned, FaultPhase.BEGIN, List.of());
-            crashClient.accept(pick);
+            load.crash(pick);
             record(planned, FaultPhase.HEAL, List.of());
             return true;
         }
@@ -195,8 +195,14 @@ public final class Nemesis implements AutoCloseable {
             OperatorScript script =
                     OperatorScript.of(planned, ids, operator().cluster().hosts().size());
             record(planned, FaultPhase.BEGIN, script.affectedBrokers());
+            if (fault.kind().rollsBack()) {
+                load.beginRollback();
+            }
             operator().execute(script);
             record(planned, FaultPhase.HEAL, script.affectedBrokers());
+            if (fault.kind().rollsBack()) {
+                load.endRollback();
+            }
             return true;
         }
         record(planned, FaultPhase.BEGIN, ids);

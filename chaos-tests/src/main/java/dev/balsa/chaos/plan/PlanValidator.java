@@ -31,7 +31,7 @@ public record PlanValidator(int brokers, List<String> partitions, List<String> g
         if (kind.scope() == FaultKind.Scope.SIMULATED) {
             return Optional.of(kind.text() + " exists only in balsa simulate --cluster");
         }
-        if (OperatorScript.KINDS.contains(kind) && brokers < 3) {
+        if ((OperatorScript.KINDS.contains(kind) || kind.corruptsDisk()) && brokers < 3) {
             return Optional.of(kind.text() + " needs at least 3 brokers");
         }
         return switch (planned.target()) {

@@ -127,7 +127,7 @@ public final class VerifyRun {
                     PlanTime.elapse(options.faultsMs());
                 } else {
                     Nemesis nemesis = new Nemesis(
-                            api.brokers(), this::shortTimeoutAdmin, new ApiInjection(api), history, load::crash);
+                            api.brokers(), this::shortTimeoutAdmin, new ApiInjection(api), history, load);
                     phases.faults(nemesis, plan, () -> false, () -> {});
                 }
                 // The cluster has to be only as healthy as it was before the run.

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.run;
 
+import dev.balsa.chaos.cluster.BrokerCores;
 import dev.balsa.chaos.history.HistoryEvent;
 import dev.balsa.chaos.history.HistoryHeader;
 import dev.balsa.chaos.history.HistoryWriter;
@@ -22,10 +23,11 @@ import dev.balsa.client.admin.ReplicaDescription;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -35,7 +37,6 @@ import java.util.function.Consumer;
  */
 public final class ChaosRun {
     private static final int REPLICAS = 3;
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     /**
      * The time that Kafka's producer may need to return to a recovered broker: a request timeout, a connection timeout,
      * and the backoffs for reconnecting, metadata and retries.
@@ -82,7 +83,7 @@ public final class ChaosRun {
                 limits());
         try (HistoryWriter history = HistoryWriter.create(historyFile, header, System::nanoTime)) {
             try (LabCluster cluster = LabCluster.create(
-                    options.lab(),
+                    options.lab().forRun(options.loads(), options.plan().seed()),
                     (broker, exitCode, isExpected) ->
                             history.event(new HistoryEvent.BrokerExited(broker, exitCode, isExpected)))) {
                 run(cluster, history);
@@ -98,15 +99,14 @@ public final class ChaosRun {
     }
 
     private void run(LabCluster cluster, HistoryWriter history) throws IOException, InterruptedException {
-        progress.accept("starting " + options.lab().brokers() + " brokers");
-        if (options.loads().stream().anyMatch(LoadKind::usesKafkaListener)) {
-            cluster.enableKafkaListeners();
-        }
-        if (options.loads().stream().anyMatch(LoadKind::usesObjectStore)) {
-            cluster.enableObjectStore();
-        }
+        String brokers = cluster.hosts().size() + " brokers, whose numbers of event loops are "
+                + cluster.hosts().stream()
+                        .map(host -> BrokerCores.eventLoops(options.plan().seed(), host.id()))
+                        .toList();
+        progress.accept("starting " + brokers);
+        history.event(new HistoryEvent.Note(brokers, null));
         BootstrapCrashes.start(cluster, options.plan(), history);
-        cluster.awaitHealth(START_TIMEOUT);
+        cluster.awaitHealth(LabCluster.START_TIMEOUT);
         try (ElectionWatch elections = new ElectionWatch(history, cluster.hosts(), createTopics(cluster));
                 Load load = new Load(
                         options.loads(),
@@ -116,12 +116,13 @@ public final class ChaosRun {
                         options.idlePartitions(),
                         options.sendsPerSecond())) {
             Plan plan = options.plan();
-            if (PlanGenerator.kindsOf(plan).contains(FaultKind.CLOCK_JUMP)) {
+            // A drifting clock jumps back when it is healed.
+            if (!Collections.disjoint(PlanGenerator.kindsOf(plan), Set.of(FaultKind.CLOCK_JUMP, FaultKind.CLOCK_DRIFT))) {
                 load.expectClockJumps();
             }
             Phases phases = new Phases(history, load, progress);
             phases.quiet(options.quietMs());
-            Nemesis nemesis = new Nemesis(cluster, history, plan.seed(), RunOptions.TOPIC, load::crash);
+            Nemesis nemesis = new Nemesis(cluster, history, plan.seed(), RunOptions.TOPIC, load);
             // Recovery time excludes JVM startup, which depends on how much CPU the workload leaves.
             if (phases.faults(nemesis, plan, shouldStop, cluster::awaitStarted)) {
                 phases.finish(() -> cluster.awaitHealth(Phases.HEAL_TIMEOUT), elections::poll);
@@ -144,7 +145,7 @@ public final class ChaosRun {
     private Map<Long, String> createTopic(LabCluster cluster, String topic, int partitions) {
         int brokers = options.lab().brokers();
         Map<Long, String> names = new HashMap<>();
-        try (BalsaAdmin admin = cluster.admin(START_TIMEOUT.toMillis())) {
+        try (BalsaAdmin admin = cluster.admin(LabCluster.START_TIMEOUT.toMillis())) {
             Map<String, String> configs =
                     options.loads().contains(LoadKind.TIERING) ? TieredTopics.configs(2_000, 1) : Map.of();
             admin.createTopic(new NewTopic(topic, partitions, Math.min(REPLICAS, brokers), configs));

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 /**
  * Takes a load through the phases of a run against real brokers, and records them in the history.
  *
- * @param progress receives one line per phase
+ * @param progress receives one line per phase, and whenever the plan waits
  */
 public record Phases(HistoryWriter history, Load load, Consumer<String> progress) {
     /** The time that a healed cluster has to become healthy. */
@@ -55,7 +55,7 @@ public record Phases(HistoryWriter history, Load load, Consumer<String> progress
         try (nemesis) {
             nemesis.resolveTargets(plan);
             begin(Phase.FAULTS, plan.faults().size() + " faults in " + plan.durationMs() / 1_000 + " s");
-            int injected = nemesis.run(plan, shouldStop);
+            int injected = nemesis.run(plan, shouldStop, progress);
             if (shouldStop.getAsBoolean()) {
                 progress.accept("stopping early");
                 return false;

@@ -15,6 +15,8 @@ final class ClientRunner {
     private final long intervalNanos;
     private final AtomicBoolean isStopping = new AtomicBoolean();
     private final AtomicBoolean isCrashing = new AtomicBoolean();
+    private volatile boolean isHeld;
+    private volatile boolean isWaiting;
     private @Nullable Thread thread;
     private volatile @Nullable Throwable failure;
 
@@ -58,11 +60,31 @@ final class ClientRunner {
             } else {
                 client.close();
             }
+            while (isHeld && !isStopping.get()) {
+                isWaiting = true;
+                LockSupport.parkNanos(intervalNanos);
+            }
+            isWaiting = false;
         }
     }
 
     void crash() {
         isCrashing.set(true);
+    }
+
+    /** Crashes the client, and starts no replacement before {@link #release}. */
+    void hold() {
+        isHeld = true;
+        crash();
+    }
+
+    /** Whether a client still runs after {@link #hold}. */
+    boolean hasClient() {
+        return !isWaiting && thread != null && thread.isAlive();
+    }
+
+    void release() {
+        isHeld = false;
     }
 
     void stop() {

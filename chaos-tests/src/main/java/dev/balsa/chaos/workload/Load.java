@@ -15,9 +15,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 
 /** Runs the concurrent clients of the selected workloads, and the final read of all partitions. */
 public final class Load implements AutoCloseable {
@@ -97,6 +99,10 @@ public final class Load implements AutoCloseable {
                 addOtherClients(kind, sendsPerSecond);
             }
         }
+        if (kinds.stream().noneMatch(kind -> kind.writesRecords() && (kind != LoadKind.IDLE || idlePartitions.isEmpty()))) {
+            // The checkers need traffic on the main topic. Under another name, it hides no workload that is stuck.
+            addRaw(RawWorkload.QUORUM_SENDER, LoadKind.RAW, Role.SENDER, sendsPerSecond);
+        }
     }
 
     private void addRaw(RawWorkload workload, LoadKind kind, Role role, int perSecond) {
@@ -126,12 +132,6 @@ public final class Load implements AutoCloseable {
             case BACKUPS -> backups(sendsPerSecond);
             case QUEUES -> queues(sendsPerSecond);
             case TIERING -> addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
-            case COMPACTION -> {
-                if (kinds.size() == 1) {
-                    // The other checkers need traffic on the main topic.
-                    addRaw(RawWorkload.QUORUM_SENDER, kind, Role.SENDER, sendsPerSecond);
-                }
-            }
             default -> {}
         }
     }
@@ -301,6 +301,35 @@ public final class Load implements AutoCloseable {
         candidates.get(pick % candidates.size()).crash();
     }
 
+    /** Reports that the cluster may lose what it acknowledges from now on. */
+    public void beginRollback() {
+        context.rollbacks().begin(RealProcess.clockMs());
+    }
+
+    /**
+     * Replaces all clients, which remember lost state, as the operator must. Call once the cluster is healthy again.
+     * The period ends while no client runs, since a prefetching one dates all its deliveries from its start.
+     */
+    public void endRollback() throws IOException, InterruptedException {
+        List<ClientRunner> all = Stream.concat(senders.stream(), others.stream()).toList();
+        all.forEach(ClientRunner::hold);
+        try {
+            while (all.stream().anyMatch(ClientRunner::hasClient)) {
+                if (Thread.interrupted()) {
+                    throw new InterruptedException();
+                }
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+            }
+            context.rollbacks().end(RealProcess.clockMs());
+            if (kinds.contains(LoadKind.QUEUES)) {
+                long timeoutMs = Long.parseLong(SETUP_TIMEOUT_MS);
+                runScript("finding the ends of the queues", timeoutMs, topics.queues()::findNewRecords);
+            }
+        } finally {
+            all.forEach(ClientRunner::release);
+        }
+    }
+
     /**
      * Stops all clients gracefully, waiting for in-flight requests.
      *
@@ -328,6 +357,9 @@ public final class Load implements AutoCloseable {
             readAll(idle.partitions(), System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         }
         if (kinds.contains(LoadKind.COMPACTION)) {
+            if (kinds.contains(LoadKind.MEMBERSHIP)) {
+                endDrains(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+            }
             for (Function<ClientProcess, FinalKeyReader> factory :
                     topics.compaction().finalReaders(hasClockJumps)) {
                 readKeys(factory, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
@@ -391,6 +423,19 @@ public final class Load implements AutoCloseable {
             }
         }
         context.history().event(new HistoryEvent.Note(backups.coverage.toString(), null));
+    }
+
+    /** The final read of a compacted topic makes each replica the leader, but a drained broker resigns at once. */
+    private void endDrains(long deadlineNanos) throws IOException {
+        try (RealProcess<MembershipChurn> process = newProcess(host -> new MembershipChurn(host, context, false))) {
+            process.client().finish();
+            while (!process.client().hasEndedDrains()) {
+                if (System.nanoTime() - deadlineNanos > 0) {
+                    throw new IOException("ending the drains of brokers timed out");
+                }
+                process.act();
+            }
+        }
     }
 
     private void readKeys(Function<ClientProcess, FinalKeyReader> factory, long deadlineNanos) throws IOException {

@@ -50,6 +50,14 @@ public enum LoadKind {
         return this == TIERING || this == BACKUPS;
     }
 
+    /** Whether it writes records that the history lists. A run without any is inconclusive. */
+    boolean writesRecords() {
+        return switch (this) {
+            case MIXED, RAW, STORM, IDLE, KAFKA, APPENDS, TIERING, BACKUPS, QUEUES, TRANSACTIONS -> true;
+            case MEMBERS, REGISTER, ADMIN, MEMBERSHIP, COMPACTION, MOVES -> false;
+        };
+    }
+
     /** Returns a one-line description. */
     public String description() {
         return description;

@@ -27,6 +27,7 @@ public final class MembershipChurn extends TopicClient {
     private final boolean decommissions;
     private boolean isFinishing;
     private boolean isSettled;
+    private boolean hasEndedDrains;
 
     /** @param decommissions whether to decommission brokers too; the caller must then restart them with empty disks */
     public MembershipChurn(ClientProcess process, WorkloadContext context, boolean decommissions) {
@@ -44,6 +45,11 @@ public final class MembershipChurn extends TopicClient {
         return isSettled;
     }
 
+    /** Whether, after {@link #finish}, no broker was drained at the last request. */
+    boolean hasEndedDrains() {
+        return hasEndedDrains;
+    }
+
     @Override
     public void act() {
         call(
@@ -54,6 +60,7 @@ public final class MembershipChurn extends TopicClient {
     }
 
     private void next(MembershipStatus status) {
+        hasEndedDrains = isFinishing && status.getDrainedBrokersCount() == 0;
         isSettled = isFinishing
                 && status.equals(MembershipStatus.newBuilder()
                         .addAllControllers(status.getControllersList())

@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * The periods of a simulated run in which the cluster may lose what it acknowledges. Times are those of {@link
+ * The periods of a run in which the cluster may lose what it acknowledges. Times are those of {@link
  * ClientProcess#nowMs}. Thread-safe.
  */
 public final class Rollbacks {

@@ -112,6 +112,23 @@ class ChaosCommandTest {
         assertFalse(Files.exists(output));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            kill all             | --secure --load raw,queues | the workload queues cannot log in
+            store-outage all     | --load compaction          | no workload uses the object store
+            bit-flip(1) one(0)   | --brokers 2                | bit-flip needs at least 3 brokers
+            truncate(1) one(0)   | --brokers 1                | truncate needs at least 3 brokers""")
+    void impossibleCombinationFailsBeforeTheRun(String fault, String options, String error) throws IOException {
+        Path plan = Files.write(
+                directory.resolve("plan.txt"),
+                List.of("balsa-plan 1", "duration 9000ms", "7 at 0ms for 100ms " + fault));
+        Path output = directory.resolve("run");
+        Stream<String> command = Stream.of("chaos", "run", "--plan", plan.toString(), "--output", output.toString());
+        assertEquals(2, run(Stream.concat(command, Stream.of(options.split(" ", -1))).toArray(String[]::new)));
+        assertTrue(out.toString().contains(error), out::toString);
+        assertFalse(Files.exists(output));
+    }
+
     @Test
     void killsScenarioNeedsNoPrivileges() {
         assertEquals(

@@ -107,6 +107,11 @@ public final class BrokerProcess {
         return directory.toAbsolutePath().resolve("broker.properties");
     }
 
+    /** Returns the optional file of further JVM options, with which {@code balsa up} starts this broker. */
+    public Path jvmOptions() {
+        return directory.toAbsolutePath().resolve("jvm.options");
+    }
+
     public Path log() {
         return directory.toAbsolutePath().resolve(LOG_FILE);
     }

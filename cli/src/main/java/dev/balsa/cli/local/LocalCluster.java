@@ -272,7 +272,13 @@ final class LocalCluster {
     }
 
     ProcessHandle start(int brokerId) throws IOException {
-        return start(brokerId, JvmCommandLine.SERVER.withCache());
+        List<String> command = new ArrayList<>(JvmCommandLine.SERVER.withCache());
+        Path options = process(brokerId).jvmOptions();
+        if (Files.exists(options)) {
+            // Just before the main class, so that they override the installation's options.
+            command.add(command.size() - 1, "@" + options);
+        }
+        return start(brokerId, command);
     }
 
     ProcessHandle start(int brokerId, List<String> serverCommand) throws IOException {

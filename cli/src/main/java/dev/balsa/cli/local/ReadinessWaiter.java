@@ -13,8 +13,6 @@ import io.grpc.health.v1.HealthGrpc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +22,6 @@ import java.util.concurrent.locks.LockSupport;
 final class ReadinessWaiter {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final int CONNECT_MS = 1_000;
-    private static final int LOG_LINES_SHOWN = 8;
 
     private final LocalCluster cluster;
     private final Terminal terminal;
@@ -76,20 +73,17 @@ final class ReadinessWaiter {
                 continue;
             }
             if (launcher.hasStarted(id)) {
-                throw new CommandFailure(
-                        ExitCode.FAILED,
-                        "broker " + id + " exited during startup" + lastLines(id),
-                        "read " + cluster.process(id).log());
+                throw launcher.log(id).failure(ExitCode.FAILED, "broker " + id + " exited during startup");
             }
             // Its previous process was still exiting when this command began.
             launcher.start(id);
         }
         if (System.nanoTime() - deadlineNanos > 0) {
+            BrokerLog log = launcher.log(brokerId);
             throw new CommandFailure(
                     ExitCode.UNAVAILABLE,
-                    "broker " + brokerId + " did not become ready in time",
-                    "wait and run balsa up again, or read "
-                            + cluster.process(brokerId).log());
+                    "broker " + brokerId + " did not become ready in time" + log.excerpt(),
+                    "wait and run balsa up again, or read " + log.file());
         }
     }
 
@@ -126,17 +120,5 @@ final class ReadinessWaiter {
             // Not ready yet; the caller checks whether the process is alive.
             return false;
         }
-    }
-
-    private String lastLines(int brokerId) throws IOException {
-        Path log = cluster.process(brokerId).log();
-        if (!Files.exists(log)) {
-            return "";
-        }
-        List<String> lines = Files.readAllLines(log);
-        return ":" + System.lineSeparator() + "  "
-                + String.join(
-                        System.lineSeparator() + "  ",
-                        lines.subList(Math.max(0, lines.size() - LOG_LINES_SHOWN), lines.size()));
     }
 }

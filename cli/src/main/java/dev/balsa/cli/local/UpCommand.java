@@ -28,7 +28,8 @@ import picocli.CommandLine.Option;
         name = "up",
         description = {
             "Starts a local cluster.",
-            "If the cluster already exists, starts only the brokers that are not running."
+            "If the cluster already exists, starts only the brokers that are not running.",
+            "A file broker-N/jvm.options in the cluster's directory adds JVM options for that broker."
         },
         footer = {
             "",

@@ -16,7 +16,6 @@ import dev.balsa.chaos.plan.PlanText;
 import dev.balsa.chaos.report.Banner;
 import dev.balsa.chaos.run.ChaosRun;
 import dev.balsa.chaos.run.RunOptions;
-import dev.balsa.chaos.workload.CompactionLoad;
 import dev.balsa.chaos.workload.LoadKind;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,9 +49,7 @@ class KafkaLoadTest {
                 "5 at 18000ms for 0ms reset coordinator(chaos-group-kafka-consumer)"));
         RunOptions options = new RunOptions(
                 "kafka",
-                LabSettings.of(HOME.resolve("cluster"), 3, NETWORK)
-                        .withOptions(CompactionLoad.BROKER_OPTIONS)
-                        .shortLived(),
+                LabSettings.of(HOME.resolve("cluster"), 3, NETWORK).shortLived(),
                 plan,
                 Set.of(LoadKind.KAFKA, LoadKind.IDLE, LoadKind.COMPACTION),
                 "",

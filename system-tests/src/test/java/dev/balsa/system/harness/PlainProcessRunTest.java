@@ -1,14 +1,17 @@
 package dev.balsa.system.harness;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.balsa.chaos.check.Anomaly;
 import dev.balsa.chaos.check.CheckResult;
 import dev.balsa.chaos.check.HistoryChecker;
 import dev.balsa.chaos.check.Verdict;
+import dev.balsa.chaos.cluster.BrokerCores;
 import dev.balsa.chaos.history.HistoryFile;
 import dev.balsa.chaos.history.HistoryHeader;
+import dev.balsa.chaos.lab.LabCluster;
 import dev.balsa.chaos.lab.LabSettings;
 import dev.balsa.chaos.plan.Plan;
 import dev.balsa.chaos.plan.PlanText;
@@ -16,7 +19,13 @@ import dev.balsa.chaos.report.Banner;
 import dev.balsa.chaos.run.ChaosRun;
 import dev.balsa.chaos.run.RunOptions;
 import dev.balsa.chaos.workload.LoadKind;
+import dev.balsa.cli.CommandFailure;
+import dev.balsa.cli.ErrorMapper;
+import dev.balsa.system.support.LoopThreads;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -66,6 +75,38 @@ class PlainProcessRunTest {
                 Anomaly.INCONSISTENT_OFFSETS,
                 Anomaly.REFUSED_WRITE_SEEN,
                 Anomaly.STALE_END_OFFSET);
+        for (int id = 1; id <= 3; id++) {
+            assertEquals(
+                    LoopThreads.expected(BrokerCores.eventLoops(plan.seed(), id)),
+                    LoopThreads.of(HOME.resolve("appends/broker-" + id + "/server.log")));
+        }
+    }
+
+    @Test
+    void aWorkloadWithoutRecordsSurvivesOverlappingRollingRestarts() throws Exception {
+        Plan plan = PlanText.parse(List.of(
+                "balsa-plan 1",
+                "duration 4000ms",
+                "1 at 0ms for 3000ms rolling-restart all",
+                "2 at 1000ms for 3000ms rolling-restart all"));
+        run("rolling", lab("rolling"), plan, LoadKind.REGISTER, Anomaly.NONLINEAR_REGISTER);
+    }
+
+    @Test
+    void aBrokerThatCannotStartReportsItsOwnError() throws Exception {
+        try (LabCluster cluster = LabCluster.create(lab("broken"), (_, _, _) -> {})) {
+            Path log = cluster.host(2).log();
+            Files.writeString(log.resolveSibling("broker.properties"), "node.id=7\n", StandardOpenOption.APPEND);
+            cluster.start();
+
+            CommandFailure failure = ErrorMapper.of(
+                    assertThrows(IOException.class, () -> cluster.awaitHealth(LabCluster.START_TIMEOUT)));
+
+            assertTrue(failure.getMessage().startsWith("broker 2 exited with code 2 during startup"), failure::line);
+            assertTrue(failure.getMessage().contains(log.toString()), failure::line);
+            assertTrue(failure.getMessage().contains("node.id is set twice"), failure::line);
+            assertTrue(failure.advice().contains("check-config"), failure::line);
+        }
     }
 
     private static LabSettings lab(String name) {

@@ -2,12 +2,19 @@ package dev.balsa.chaos.kit.cluster;
 
 import dev.balsa.broker.api.intercept.RequestAction;
 import dev.balsa.broker.api.intercept.RequestInterceptor;
+import dev.balsa.cli.local.BrokerLog;
 import dev.balsa.cli.local.JvmCommandLine;
+import java.io.BufferedReader;
+import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +23,7 @@ import java.util.function.Consumer;
 /** A broker in a child process, which consults this JVM's interceptor over its standard input and output. */
 final class ChildBroker implements BrokerRun {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+    private static final int KEPT_LINES = 200;
 
     private final Process process;
     private final CompletableFuture<String> ended;
@@ -29,15 +37,35 @@ final class ChildBroker implements BrokerRun {
                 System.getProperty("java.class.path"),
                 ChildBrokerMain.class.getName(),
                 config.toString()));
-        process = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                .start();
-        ended = process.onExit().thenApply(exited -> "its process exited with code " + exited.exitValue());
+        process = new ProcessBuilder(command).start();
+        CompletableFuture<String> excerpt = CompletableFuture.supplyAsync(
+                () -> copy(process.errorReader(StandardCharsets.UTF_8), log),
+                task -> Thread.ofPlatform().name("balsa-log-reader").daemon().start(task));
+        ended = process.onExit()
+                .thenCombine(excerpt, (exited, lines) -> "its process exited with code " + exited.exitValue() + lines);
         Pipe pipe = new Pipe(process.getInputStream(), process.getOutputStream());
         Thread.ofPlatform()
                 .name("balsa-pipe-reader")
                 .daemon()
                 .start(() -> pipe.receive(message -> serve(pipe, interceptor, message)));
+    }
+
+    /** Returns an excerpt of the child's last lines, which the shared log does not attribute to a broker. */
+    private static String copy(BufferedReader output, Path log) {
+        Deque<String> last = new ArrayDeque<>();
+        try (output;
+                OutputStream file = new FileOutputStream(log.toFile(), /* append= */ true)) {
+            for (String line = output.readLine(); line != null; line = output.readLine()) {
+                file.write((line + "\n").getBytes(StandardCharsets.UTF_8));
+                last.add(line);
+                if (last.size() > KEPT_LINES) {
+                    last.remove();
+                }
+            }
+        } catch (IOException e) {
+            last.add("its output cannot be copied to " + log + ": " + e.getMessage());
+        }
+        return BrokerLog.excerpt(List.copyOf(last));
     }
 
     /** Uses the options of {@code bin/balsa}, if this JVM runs from an installation. */
