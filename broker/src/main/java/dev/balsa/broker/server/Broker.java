@@ -20,6 +20,7 @@ import dev.balsa.common.net.Endpoint;
 import dev.balsa.raft.ReplicaId;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -154,7 +155,8 @@ public final class Broker implements AutoCloseable {
         return access;
     }
 
-    DiskMonitor disk() {
+    /** The state of the disks and their repairs, for inspection. */
+    public DiskMonitor disk() {
         return control.disk;
     }
 
@@ -300,12 +302,16 @@ public final class Broker implements AutoCloseable {
 
     /** Resigns leaderships, drains client requests and closes all components. Blocking, thread-safe and idempotent. */
     @Override
-    public synchronized void close() {
-        if (!closed) {
-            closed = true;
-            resources.close();
-            LOG.info("broker {} has stopped", context.brokerId());
+    public void close() {
+        close(new BlockingShutdown()).join();
+    }
+
+    synchronized CompletableFuture<?> close(ShutdownWaits shutdown) {
+        if (closed) {
+            return CompletableFuture.completedFuture(null);
         }
+        closed = true;
+        return resources.close(shutdown).thenRun(() -> LOG.info("broker {} has stopped", context.brokerId()));
     }
 
     /** Drops all connections before closing, so that peers and clients observe a crash. For tests. */

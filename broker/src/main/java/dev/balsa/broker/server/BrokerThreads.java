@@ -1,5 +1,6 @@
 package dev.balsa.broker.server;
 
+import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -15,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * @param validation decompresses produced batches; bounded by the produce budget
  * @param replicas creates and deletes replicas serially; bounded by the replica count
  * @param state writes derived state serially; bounded by the group count
- * @param repairs fetches corrupt ranges from other brokers serially
+ * @param repairs overwrites corrupt ranges serially
  * @param coldReads reads segments
  * @param backlogReads reads segments for consumers that are far behind
  */
@@ -49,17 +50,17 @@ record BrokerThreads(
                 platform.workers("balsa-repair-", 1, 0),
                 platform.workers("balsa-cold-read-", COLD_READ_THREADS, MAX_QUEUED_COLD_READS),
                 platform.workers("balsa-cold-read-backlog-", COLD_READ_THREADS, MAX_QUEUED_COLD_READS));
-        opened.onClose("derived state writer", () -> stop(threads.state()));
-        opened.onClose("repairs", () -> stop(threads.repairs()));
-        opened.onClose("replica worker", () -> stop(threads.replicas()));
+        opened.awaitOnClose("derived state writer", stop(threads.state()));
+        opened.awaitOnClose("repairs", stop(threads.repairs()));
+        opened.awaitOnClose("replica worker", stop(threads.replicas()));
         // Rejects new reads without waiting for those in flight.
         opened.onClose("segment reads", threads.coldReads()::shutdown);
         opened.onClose("backlog reads", threads.backlogReads()::shutdown);
-        opened.onClose("responses", () -> stop(threads.responses()));
-        opened.onClose("searches", () -> stop(threads.searches()));
-        opened.onClose("batch validation", () -> stop(threads.validation()));
-        opened.onClose("calls", () -> stop(threads.calls()));
-        opened.onClose("control", () -> stop(threads.control()));
+        opened.awaitOnClose("responses", stop(threads.responses()));
+        opened.awaitOnClose("searches", stop(threads.searches()));
+        opened.awaitOnClose("batch validation", stop(threads.validation()));
+        opened.awaitOnClose("calls", stop(threads.calls()));
+        opened.awaitOnClose("control", stop(threads.control()));
         return threads;
     }
 
@@ -95,10 +96,14 @@ record BrokerThreads(
     }
 
     /** Waits for submitted tasks. Never interrupts them, because that would close shared file channels. */
-    static void stop(ExecutorService executor) throws InterruptedException {
-        executor.shutdown();
-        if (!executor.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
-            throw new IllegalStateException("tasks did not finish within " + STOP_SECONDS + " s");
-        }
+    static ResourceStack.Closing stop(ExecutorService executor) {
+        return shutdown -> {
+            executor.shutdown();
+            return shutdown.await(executor, Duration.ofSeconds(STOP_SECONDS)).thenAccept(hasTerminated -> {
+                if (!hasTerminated) {
+                    throw new IllegalStateException("tasks did not finish within " + STOP_SECONDS + " s");
+                }
+            });
+        };
     }
 }

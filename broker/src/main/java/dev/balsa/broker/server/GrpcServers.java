@@ -5,7 +5,7 @@ import io.grpc.Server;
 import io.grpc.ServerBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 
 /** Binds and stops gRPC servers, with error messages meant for the operator. */
 final class GrpcServers {
@@ -33,10 +33,13 @@ final class GrpcServers {
         }
     }
 
-    static void shutdownNow(Server server) throws InterruptedException {
-        server.shutdownNow();
-        if (!server.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-            throw new IllegalStateException("connections did not close within " + SHUTDOWN_TIMEOUT_SECONDS + " s");
-        }
+    static ResourceStack.Closing shutdownNow(Server server) {
+        return shutdown -> shutdown.await(server.shutdownNow(), Duration.ofSeconds(SHUTDOWN_TIMEOUT_SECONDS))
+                .thenAccept(hasTerminated -> {
+                    if (!hasTerminated) {
+                        throw new IllegalStateException(
+                                "connections did not close within " + SHUTDOWN_TIMEOUT_SECONDS + " s");
+                    }
+                });
     }
 }

@@ -26,8 +26,8 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 
 /** Binds and owns the gRPC servers for peers and for clients, and the Kafka listener. */
 final class Listeners {
@@ -51,7 +51,7 @@ final class Listeners {
         List<ServerServiceDefinition> clientServices = ClientServices.of(
                 layer.api(), control.forwarding, context.threads().responses(), context.wallClock());
         peerServer = bindPeerServer(node, replication, control, layer, clientServices);
-        context.resources().onClose("peer listener", () -> GrpcServers.shutdownNow(peerServer));
+        context.resources().awaitOnClose("peer listener", GrpcServers.shutdownNow(peerServer));
         // Closes after the replicas have stopped, so that Kafka clients get the errors of their pending requests.
         kafka = KafkaEndpoint.open(context, layer, node.security(), control.connections);
         List<ServerServiceDefinition> services = new ArrayList<>(clientServices);
@@ -67,10 +67,11 @@ final class Listeners {
                 layer.observer(),
                 context.clock());
         clientServer = bindClientServer(control, layer, services);
+        context.resources().awaitOnClose("client listener", GrpcServers.shutdownNow(clientServer));
         context.resources()
-                .onClose(
-                        "client listener",
-                        () -> drain(replication.host, layer.api().queues()));
+                .awaitOnClose(
+                        "client calls",
+                        shutdown -> drain(replication.host, layer.api().queues(), shutdown));
     }
 
     Endpoint clientEndpoint() {
@@ -145,15 +146,14 @@ final class Listeners {
         return GrpcServers.bind(context.faults().clients(builder), "listener", endpoint);
     }
 
-    private void drain(MultiRaftHost host, QueueApi queues) throws InterruptedException {
+    private CompletableFuture<?> drain(MultiRaftHost host, QueueApi queues, ShutdownWaits shutdown)
+            throws InterruptedException {
         readiness.shutdown();
         local.shutDown();
         clientServer.shutdown();
         queues.stop();
         // Stop the replicas while responses can still be sent, so that uncommitted requests fail promptly.
         host.close();
-        if (!clientServer.awaitTermination(settings.shutdownTimeout().toMillis(), TimeUnit.MILLISECONDS)) {
-            GrpcServers.shutdownNow(clientServer);
-        }
+        return shutdown.await(clientServer, settings.shutdownTimeout());
     }
 }

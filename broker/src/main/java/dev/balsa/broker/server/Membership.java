@@ -21,11 +21,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,7 +112,10 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
         discovery.update();
         opened.onClose("saved time", () -> savedTime.save(clock.now()));
         // Registered first, so that injected faults heal before the broker closes.
-        opened.onClose("broker", () -> Optional.ofNullable(broker).ifPresent(Broker::close));
+        opened.awaitOnClose("broker", shutdown -> {
+            Broker started = broker;
+            return started == null ? CompletableFuture.completedFuture(null) : started.close(shutdown);
+        });
         broker = new Broker(settings, node, this, fatal);
         detector.started();
     }
@@ -212,6 +215,10 @@ final class Membership implements RollbackDetector.Host, AutoCloseable {
     @Override
     public void admissionChanged(int nodeId, boolean admitted) {
         Objects.requireNonNull(broker).peers().onAdmissionChanged(nodeId, admitted);
+    }
+
+    CompletableFuture<?> close(ShutdownWaits shutdown) {
+        return opened.close(shutdown);
     }
 
     @Override

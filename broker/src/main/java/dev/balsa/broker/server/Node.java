@@ -436,22 +436,28 @@ public final class Node implements AutoCloseable {
         discoveryListener = null;
         if (server != null) {
             try (ResourceStack closing = new ResourceStack()) {
-                closing.onClose("discovery listener", () -> GrpcServers.shutdownNow(server));
+                closing.awaitOnClose("discovery listener", GrpcServers.shutdownNow(server));
             }
         }
     }
 
     /** Stops the node in any phase. Blocks; idempotent. */
     @Override
-    public synchronized void close() {
-        if (!closed) {
-            closed = true;
-            stopListening();
-            Membership current = membership;
-            if (current != null) {
-                current.close();
-            }
-            opened.close();
+    public void close() {
+        close(new BlockingShutdown()).join();
+    }
+
+    /** As {@link #close()}, but leaves the waits to the caller. A second call does not wait for the first one's. */
+    public synchronized CompletableFuture<?> close(ShutdownWaits shutdown) {
+        if (closed) {
+            return CompletableFuture.completedFuture(null);
         }
+        closed = true;
+        stopListening();
+        Membership current = membership;
+        if (current != null) {
+            opened.awaitOnClose("broker and storage", current::close);
+        }
+        return opened.close(shutdown);
     }
 }

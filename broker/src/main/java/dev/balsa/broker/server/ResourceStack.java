@@ -2,40 +2,63 @@ package dev.balsa.broker.server;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Closes resources in reverse order of registration. Continues after a failure, since the remaining resources may hold
  * unwritten data. Not thread-safe.
  */
 final class ResourceStack implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ResourceStack.class);
+    /** A cleanup action that waits. */
+    interface Closing {
+        CompletableFuture<?> close(ShutdownWaits shutdown) throws Exception;
+    }
 
-    private record Resource(String name, AutoCloseable closing) {}
+    private record Resource(String name, Closing closing) {}
 
     private final Deque<Resource> resources = new ArrayDeque<>();
 
     /** @param name identifies the resource in log messages */
     <T extends AutoCloseable> T add(String name, T resource) {
-        resources.push(new Resource(name, resource));
+        onClose(name, resource);
         return resource;
     }
 
     /** Registers a cleanup action. */
     void onClose(String name, AutoCloseable closing) {
+        awaitOnClose(name, _ -> {
+            closing.close();
+            return CompletableFuture.completedFuture(null);
+        });
+    }
+
+    /** Registers a cleanup action that has to complete before the next one begins. */
+    void awaitOnClose(String name, Closing closing) {
         resources.push(new Resource(name, closing));
     }
 
+    /** The future completes once all resources are closed. */
+    CompletableFuture<?> close(ShutdownWaits shutdown) {
+        Resource resource = resources.poll();
+        if (resource == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<?> closed;
+        try {
+            closed = resource.closing().close(shutdown);
+        } catch (Exception e) {
+            closed = CompletableFuture.failedFuture(e);
+        }
+        return closed.exceptionally(thrown -> {
+                    shutdown.onFailure(resource.name(), thrown);
+                    return null;
+                })
+                .thenCompose(_ -> close(shutdown));
+    }
+
+    /** Blocks until all resources are closed. */
     @Override
     public void close() {
-        while (!resources.isEmpty()) {
-            Resource resource = resources.pop();
-            try {
-                resource.closing().close();
-            } catch (Exception e) {
-                LOG.error("Failed to close {}", resource.name(), e);
-            }
-        }
+        close(new BlockingShutdown()).join();
     }
 }

@@ -245,7 +245,7 @@ final class StateMachines {
     private LogCleaner startCleaner() {
         BrokerPlatform platform = context.dependencies().platform();
         ScheduledExecutorService thread = platform.timer("balsa-cleaner");
-        context.resources().onClose("log cleaner thread", () -> BrokerThreads.stop(thread));
+        context.resources().awaitOnClose("log cleaner thread", BrokerThreads.stop(thread));
         return context.resources()
                 .add(
                         "log cleaner",

@@ -32,6 +32,8 @@ public final class MultiRaftHost implements RaftHost {
     private final List<GroupLoop> loops = new ArrayList<>();
     private final List<LoopDriver> drivers = new ArrayList<>();
     private final Map<RaftGroupId, HostedGroup> groups = new ConcurrentHashMap<>();
+    /** Whether a {@link #stepped} host is closed. */
+    private boolean isStopped;
 
     private MultiRaftHost(HostDependencies dependencies) {
         this.dependencies = dependencies;
@@ -86,7 +88,7 @@ public final class MultiRaftHost implements RaftHost {
         boolean hasMoreWork = false;
         for (GroupLoop loop : loops) {
             // As with a thread, so that simulations cover the ticks that an idle loop defers.
-            if (nowNanos - loop.nextTickNanos() >= 0 || loop.hasWork()) {
+            if (!isStopped && (nowNanos - loop.nextTickNanos() >= 0 || loop.hasWork())) {
                 hasMoreWork |= loop.iterate(nowNanos);
             }
         }
@@ -330,6 +332,10 @@ public final class MultiRaftHost implements RaftHost {
     public void close() {
         loops.forEach(loop -> loop.execute(loop::resignAll));
         drivers.forEach(LoopDriver::stop);
+        if (drivers.isEmpty() && !isStopped) {
+            isStopped = true;
+            loops.forEach(GroupLoop::drainForShutdown);
+        }
     }
 
     private void addLoop(HostSettings settings, LoopDriver driver) {
