@@ -3,6 +3,7 @@ package dev.balsa.broker.peer;
 import com.google.protobuf.ByteString;
 import dev.balsa.broker.cluster.replica.EntrySource;
 import dev.balsa.broker.partition.compaction.PrefixChunk;
+import dev.balsa.broker.peer.protocol.UnaryCalls;
 import dev.balsa.log.entry.CompactedFrames;
 import dev.balsa.log.entry.CorruptEntryException;
 import dev.balsa.log.entry.EntryFrame;
@@ -14,8 +15,8 @@ import dev.balsa.proto.internal.v1.ReadEntriesResponse;
 import dev.balsa.proto.internal.v1.RepairServiceGrpc;
 import dev.balsa.raft.RaftGroupId;
 import dev.balsa.raft.log.Entry;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
-import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Fetches entries from another broker and verifies their checksums and indexes. Blocking. */
+/** Fetches entries from another broker and verifies their checksums and indexes. Does not block. */
 public final class RepairClient implements EntrySource {
     private static final long TIMEOUT_MS = 5_000;
 
@@ -36,10 +37,10 @@ public final class RepairClient implements EntrySource {
     }
 
     @Override
-    public List<Entry> read(int brokerId, RaftGroupId group, long fromIndex, long toIndex) throws IOException {
+    public CompletableFuture<List<Entry>> read(int brokerId, RaftGroupId group, long fromIndex, long toIndex) {
         Channel channel = channels.channel(brokerId);
         if (channel == null) {
-            throw new IOException("the peer's address is unknown");
+            return CompletableFuture.failedFuture(new IOException("the peer's address is unknown"));
         }
         ReadEntriesRequest request = ReadEntriesRequest.newBuilder()
                 .setClusterId(clusterId)
@@ -47,15 +48,15 @@ public final class RepairClient implements EntrySource {
                 .setFromIndex(fromIndex)
                 .setToIndex(toIndex)
                 .build();
-        ReadEntriesResponse response;
-        try {
-            response = RepairServiceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                    .withMaxInboundMessageSize(BrokerChannels.MAX_RESPONSE_BYTES)
-                    .readEntries(request);
-        } catch (StatusRuntimeException e) {
-            throw new IOException(e.getStatus().getCode() + ": " + e.getStatus().getDescription(), e);
-        }
+        CallOptions options = CallOptions.DEFAULT
+                .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .withMaxInboundMessageSize(BrokerChannels.MAX_RESPONSE_BYTES);
+        // Unlike BrokerChannels.call, this keeps the peer's description of an error, which the operator needs.
+        return UnaryCalls.call(channel, RepairServiceGrpc.getReadEntriesMethod(), options, request)
+                .thenApply(response -> verified(response, fromIndex, toIndex));
+    }
+
+    private static List<Entry> verified(ReadEntriesResponse response, long fromIndex, long toIndex) {
         List<Entry> entries = new ArrayList<>();
         long index = fromIndex;
         for (ByteString bytes : response.getEntriesList()) {
@@ -63,14 +64,12 @@ public final class RepairClient implements EntrySource {
             index++;
         }
         if (entries.isEmpty()) {
-            throw new IOException("the peer returned no entries");
+            throw new IllegalArgumentException("the peer returned no entries");
         }
         return entries;
     }
 
-    /**
-     * Implements {@link dev.balsa.broker.partition.compaction.PrefixSource}. Unlike {@link #read}, it does not block.
-     */
+    /** Implements {@link dev.balsa.broker.partition.compaction.PrefixSource}. */
     public CompletableFuture<PrefixChunk> readCompacted(
             int brokerId, RaftGroupId group, long fromOffset, long toOffset) {
         ReadCompactedRequest request = ReadCompactedRequest.newBuilder()
@@ -106,15 +105,15 @@ public final class RepairClient implements EntrySource {
         }
     }
 
-    private static Entry verified(ByteString bytes, long index, long toIndex) throws IOException {
+    private static Entry verified(ByteString bytes, long index, long toIndex) {
         Entry entry;
         try {
             entry = EntryFrame.decode(bytes.asReadOnlyByteBuffer());
         } catch (CorruptEntryException | IllegalArgumentException e) {
-            throw new IOException("the peer returned a corrupt entry: " + e.getMessage(), e);
+            throw new IllegalArgumentException("the peer returned a corrupt entry: " + e.getMessage(), e);
         }
         if (entry.index() != index || index > toIndex || entry.sizeBytes() != bytes.size()) {
-            throw new IOException("the peer returned " + entry + " instead of entry " + index);
+            throw new IllegalArgumentException("the peer returned " + entry + " instead of entry " + index);
         }
         return entry;
     }

@@ -10,7 +10,11 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -63,30 +67,27 @@ public final class RangeRepair {
     /** Starts a repair pass if one is needed and none is running. Call it periodically, from one thread. */
     public void poll(List<CorruptRange> corruptRanges) {
         if (!corruptRanges.isEmpty() && clock.nanos() - nextNanos >= 0 && running.compareAndSet(false, true)) {
-            worker.execute(() -> {
-                try {
-                    store.corruptLogs().forEach(this::repair);
-                } finally {
-                    nextNanos = clock.nanos() + RETRY_INTERVAL_NANOS;
-                    running.set(false);
+            CompletableFuture<?> pass = CompletableFuture.completedFuture(null);
+            for (PartitionLog log : store.corruptLogs()) {
+                pass = pass.thenComposeAsync(_ -> repair(log), worker);
+            }
+            var _ = pass.whenComplete((_, thrown) -> {
+                nextNanos = clock.nanos() + RETRY_INTERVAL_NANOS;
+                running.set(false);
+                // The worker rejects tasks once the broker is shutting down.
+                if (thrown != null && !(thrown.getCause() instanceof RejectedExecutionException)) {
+                    LOG.error("A repair of corrupt entries failed and will be retried", thrown);
                 }
             });
         }
     }
 
-    private void repair(PartitionLog log) {
-        List<CorruptRange> remaining = log.corruption();
-        while (true) {
-            CorruptRange first = firstWithEntries(remaining);
-            if (first == null) {
-                return;
-            }
-            List<CorruptRange> after = repairRange(log, first);
-            if (after == null) {
-                return;
-            }
-            remaining = after;
-        }
+    /** Repairs the log's ranges until none is left, or no peer supplies the next one. */
+    private CompletableFuture<Void> repair(PartitionLog log) {
+        CorruptRange first = firstWithEntries(log.corruption());
+        return first == null
+                ? CompletableFuture.completedFuture(null)
+                : repair(log, first, peers.apply(log.descriptor().group()), "");
     }
 
     /** Skips segment headers, which the log store repairs itself, and compacted files, which the cleaner replaces. */
@@ -97,31 +98,39 @@ public final class RangeRepair {
                 .orElse(null);
     }
 
-    /** Returns the remaining corrupt ranges, or null if no peer supplied entries. */
-    private @Nullable List<CorruptRange> repairRange(PartitionLog log, CorruptRange range) {
+    /** Asks the brokers in turn, and continues with the log's next range once one has supplied entries. */
+    private CompletableFuture<Void> repair(PartitionLog log, CorruptRange range, List<Integer> brokers, String errors) {
         RaftGroupId group = log.descriptor().group();
-        StringBuilder errors = new StringBuilder();
-        for (int broker : peers.apply(group)) {
-            try {
-                List<Entry> read = entries.read(broker, group, range.firstIndex(), range.lastIndex());
-                List<CorruptRange> remaining = log.repair(read);
-                long lastIndex = read.getLast().index();
-                LOG.info(
-                        "{}: repaired entries {} to {} from broker {}",
-                        range.file(),
-                        range.firstIndex(),
-                        lastIndex,
-                        broker);
-                if (lastIndex == range.lastIndex()) {
-                    repaired.incrementAndGet();
-                }
-                return remaining;
-            } catch (IOException | IllegalArgumentException e) {
-                errors.append("; broker ").append(broker).append(": ").append(e.getMessage());
-            }
+        if (brokers.isEmpty()) {
+            warnUnrepaired(group, range, errors);
+            return CompletableFuture.completedFuture(null);
         }
-        warnUnrepaired(group, range, errors.toString());
-        return null;
+        int broker = brokers.getFirst();
+        return entries.read(broker, group, range.firstIndex(), range.lastIndex())
+                .thenAcceptAsync(read -> overwrite(log, range, read, broker), worker)
+                .handleAsync(
+                        (_, thrown) -> thrown == null
+                                ? repair(log)
+                                : repair(
+                                        log,
+                                        range,
+                                        brokers.subList(1, brokers.size()),
+                                        errors + "; broker " + broker + ": " + Objects.requireNonNullElse(thrown.getCause(), thrown).getMessage()),
+                        worker)
+                .thenCompose(Function.identity());
+    }
+
+    private void overwrite(PartitionLog log, CorruptRange range, List<Entry> read, int broker) {
+        try {
+            log.repair(read);
+        } catch (IOException e) {
+            throw new CompletionException(e);
+        }
+        long lastIndex = read.getLast().index();
+        LOG.info("{}: repaired entries {} to {} from broker {}", range.file(), range.firstIndex(), lastIndex, broker);
+        if (lastIndex == range.lastIndex()) {
+            repaired.incrementAndGet();
+        }
     }
 
     private void warnUnrepaired(RaftGroupId group, CorruptRange range, String errors) {

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,9 +35,7 @@ class DiskMonitorTest {
                     1,
                     logs,
                     () -> MetadataImage.EMPTY,
-                    (_, _, _, _) -> {
-                        throw new IOException("no peers");
-                    },
+                    (_, _, _, _) -> CompletableFuture.failedFuture(new IOException("no peers")),
                     Runnable::run,
                     System::nanoTime,
                     state::get,
