@@ -90,7 +90,7 @@ final class ProblemList {
                     Kind.DISK_CORRUPT,
                     id,
                     subject + " has " + disk.corruptRanges()
-                            + " corrupt ranges; keep the other replicas running until they are repaired");
+                            + " corrupt ranges; keep the other replicas running until they are repaired. If that does not happen and its log says that they have deleted the entries, start it with an empty data directory");
         }
     }
 
