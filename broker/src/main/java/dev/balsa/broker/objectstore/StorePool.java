@@ -58,14 +58,24 @@ final class StorePool {
             result.complete(task.run(job.store()));
         } catch (IOException | RuntimeException e) {
             result.completeExceptionally(e);
+        } catch (SuspendedCall call) {
+            job.store().suspend();
+            call.whenFailed(() -> {
+                result.completeExceptionally(unavailable("the connection to the object store was lost"));
+                finish(job);
+            });
         } catch (Error e) {
             result.completeExceptionally(e);
             throw e;
         } finally {
-            synchronized (this) {
-                running.remove(job);
+            if (!job.store().isCalling()) {
+                finish(job);
             }
         }
+    }
+
+    private synchronized void finish(Job job) {
+        running.remove(job);
     }
 
     synchronized boolean isIdle() {

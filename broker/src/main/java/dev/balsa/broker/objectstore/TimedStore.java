@@ -35,6 +35,15 @@ final class TimedStore implements ObjectStore {
         return !isAbandoned() && isCalling && nanoTime.getAsLong() - deadlineNanos > 0;
     }
 
+    boolean isCalling() {
+        return isCalling;
+    }
+
+    /** Keeps the last call and its deadline in effect; see {@link SuspendedCall}. */
+    void suspend() {
+        isCalling = true;
+    }
+
     boolean isAbandoned() {
         return abandoned != null;
     }

@@ -98,7 +98,9 @@ public enum Allowance implements Counter {
     /** A committed offset is gone once it is older than the retention of offsets. */
     OFFSETS_EXPIRED_WHEN_IDLE("its group stays empty for longer than `offsets.retention.minutes`"),
     /** A clock that is ahead just after all nodes were down makes producers expire early by that much. */
-    PRODUCERS_FORGOTTEN_AFTER_RESTART("So does one clock that is that far ahead after all nodes have restarted");
+    PRODUCERS_FORGOTTEN_AFTER_RESTART("So does one clock that is that far ahead after all nodes have restarted"),
+    /** The operator replaces the disk of a broker whose corrupt range no peer can supply. */
+    UNREPAIRABLE_RANGE("if it has to replay corrupt entries that the other replicas have deleted");
 
     private final String guarantee;
 

@@ -46,7 +46,18 @@ public final class Coverage {
         ELECTIONS,
         PRODUCERS_EXPIRED,
         TRANSACTIONAL_IDS_EXPIRED,
-        OFFSETS_EXPIRED
+        OFFSETS_EXPIRED,
+        SHUTDOWNS_COMPLETED,
+        SHUTDOWNS_INTERRUPTED,
+        BITS_FLIPPED,
+        FILES_TRUNCATED,
+        CORRUPTIONS_WHILE_RUNNING,
+        RANGES_REPAIRED,
+        CORRUPT_DISKS_REPLACED,
+        HUNG_CALLS,
+        FULL_STORE_POOLS,
+        OBJECTS_CORRUPTED,
+        CORRUPT_OBJECTS_READ
     }
 
     private final Map<Counter, Long> counts = new HashMap<>();

@@ -29,7 +29,11 @@ public enum Invariant implements Counter {
     KAFKA_ERRORS,
     KAFKA_PROGRESS,
     STATE_EXPIRY,
-    EXPIRING_TRANSACTIONS;
+    EXPIRING_TRANSACTIONS,
+    SHUTDOWN,
+    REPAIR,
+    HUNG_STORE,
+    VERIFICATION;
 
     public InvariantViolation violation(String message) {
         return new InvariantViolation(text(), message);

@@ -80,7 +80,11 @@ public enum FaultKind {
     /** Calls of the object store fail: without effect, after their effect, or seconds before it. */
     STORE_ERRORS(Scope.SIMULATED, Parameter.PERCENT),
     /** The object store silently truncates new objects and responses, or flips a bit in them. */
-    STORE_DAMAGE(Scope.SIMULATED, Parameter.PERCENT);
+    STORE_DAMAGE(Scope.SIMULATED, Parameter.PERCENT),
+    /** Calls of the object store block, for seconds or until the fault ends. A write may still take effect. */
+    STORE_HANG(Scope.SIMULATED, Parameter.PERCENT),
+    /** This share of the existing objects is corrupt until the operator puts them back, whatever the target. */
+    OBJECT_CORRUPTION(Scope.SIMULATED, Parameter.PERCENT);
 
     /** The targets that a generated plan may choose. */
     enum Scope {

@@ -53,7 +53,15 @@ public enum Feature {
     /** The brokers have a Kafka listener, and clients that use it. */
     KAFKA(0.15),
     /** Idle producers, transactional ids and offsets expire within seconds. */
-    SHORT_EXPIRY(0.2);
+    SHORT_EXPIRY(0.2),
+    /** Graceful shutdowns of some brokers, or of all in turn. */
+    RESTARTS(0.3),
+    /** The files of one broker at a time are corrupted. */
+    CORRUPTION(0.2),
+    /** Only with tiering or backups. */
+    STORE_HANGS(0.5),
+    /** Only with tiering or backups. */
+    OBJECT_CORRUPTION(0.5);
 
     private final double probability;
 
@@ -87,7 +95,7 @@ public enum Feature {
     /** Whether the features that this one needs are among these. */
     public boolean appliesTo(Set<Feature> drawn) {
         return switch (this) {
-            case STORE_FAULTS -> drawn.contains(TIERING) || drawn.contains(BACKUPS);
+            case STORE_FAULTS, STORE_HANGS, OBJECT_CORRUPTION -> drawn.contains(TIERING) || drawn.contains(BACKUPS);
             case CLUSTER_RESTORE -> drawn.contains(BACKUPS);
             default -> true;
         };

@@ -2,7 +2,7 @@ package dev.balsa.chaos.plan;
 
 /** A parameter of a {@link FaultKind}: a number in a range, or a choice between two words. */
 public enum Parameter {
-    /** The share of packets or calls that are affected. */
+    /** The share of packets, calls or objects that are affected. */
     PERCENT(0, 100),
     DELAY_MS(0, 600_000),
     JITTER_MS(0, 600_000),

@@ -62,6 +62,19 @@ public final class SwarmPlan {
             case CLOCK_JUMPS -> addClockJumps();
             case STRAY_COPY ->
                 add(anyTimeMs(), random.between(2_000, 5_000), Fault.of(FaultKind.STRAY_COPY), generator.single());
+            case RESTARTS -> {
+                for (int left = random.between(1, 3); left > 0; left--) {
+                    addDrawn(anyTimeMs(), random.chance(0.15) ? FaultKind.ROLLING_RESTART : FaultKind.RESTART);
+                }
+            }
+            case CORRUPTION -> {
+                for (int left = random.between(1, 2); left > 0; left--) {
+                    // Late, so that there are closed segments and compacted files.
+                    addDrawn(durationMs / 5 + anyTimeMs(), random.chance(0.7) ? FaultKind.BIT_FLIP : FaultKind.TRUNCATE);
+                }
+            }
+            case STORE_HANGS -> addStoreFault(FaultKind.STORE_HANG, random.chance(0.6) ? new Target.All() : generator.single());
+            case OBJECT_CORRUPTION -> addStoreFault(FaultKind.OBJECT_CORRUPTION, new Target.All());
             default -> {}
         }
     }
@@ -102,6 +115,11 @@ public final class SwarmPlan {
                     Fault.of(FaultKind.CLOCK_JUMP, random.between(-maxMs, maxMs)),
                     random.pick(List.of(new Target.All(), new Target.Majority(left), generator.single())));
         }
+    }
+
+    private void addStoreFault(FaultKind kind, Target target) {
+        long lengthMs = random.between(3_000, 7_000);
+        add(random.between(0, durationMs - lengthMs), lengthMs, Fault.of(kind, random.pick(List.of(10, 30, 100))), target);
     }
 
     private void addInTurn(long minMs, long maxMs, Supplier<Fault> fault) {

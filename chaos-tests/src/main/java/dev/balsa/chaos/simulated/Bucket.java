@@ -14,12 +14,16 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
 /** The objects of a simulated store. Fails the run as soon as a manifest names a missing or damaged object. */
 final class Bucket {
     private final MemoryObjectStore objects = new MemoryObjectStore();
+    /** What the brokers get in place of some objects, which stay intact for the checks. */
+    private final MemoryObjectStore corrupted = new MemoryObjectStore();
+
     private final Coverage coverage;
 
     /** The keys that each manifest names. */
@@ -58,6 +62,36 @@ final class Bucket {
         expectsCorruption = true;
     }
 
+    /** Replaces an object for the brokers, until it is written, deleted or {@linkplain #putBack put back}. */
+    void corrupt(String key, byte[] bytes) {
+        try {
+            corrupted.put(key, bytes);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    boolean isCorrupt(String key) {
+        return corrupted.contents(key).containsKey(key);
+    }
+
+    /** Returns the store from which a broker reads this key. */
+    MemoryObjectStore holding(String key) {
+        return isCorrupt(key) ? corrupted : objects;
+    }
+
+    void putBack() {
+        corrupted.contents("").keySet().forEach(corrupted::lose);
+    }
+
+    /** Returns the corrupt objects of each backup that has any, by the key of its manifest. */
+    SortedMap<String, List<String>> corruptBackups() {
+        SortedMap<String, List<String>> backups = new TreeMap<>();
+        manifests.forEach((manifest, keys) -> backups.put(manifest, keys.stream().filter(this::isCorrupt).sorted().toList()));
+        backups.values().removeIf(List::isEmpty);
+        return backups;
+    }
+
     static boolean isSegment(String key) {
         return key.contains("/topics/") && key.endsWith(".log");
     }
@@ -89,6 +123,7 @@ final class Bucket {
     void putUnchecked(String key, byte[] bytes) {
         try {
             objects.put(key, bytes);
+            corrupted.lose(key);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -116,6 +151,7 @@ final class Bucket {
             throw Invariant.BACKUP_OBJECTS.violation( key + " was deleted, although a backup needs it");
         }
         objects.lose(key);
+        corrupted.lose(key);
         coverage.count(Coverage.Event.OBJECTS_DELETED);
     }
 }

@@ -1,5 +1,6 @@
 package dev.balsa.chaos.simulated;
 
+import dev.balsa.broker.objectstore.SuspendedCall;
 import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.plan.Fault;
@@ -11,15 +12,22 @@ import dev.balsa.simulation.engine.InvariantViolation;
 import dev.balsa.simulation.engine.Randomness;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/** One machine's access to a {@link Bucket}. A call takes no time, so latency delays the tasks that make calls. */
+/** One machine's access to a {@link Bucket}. A call takes no time unless it hangs, so latency delays the tasks. */
 final class FaultyStore implements ObjectStore {
     private static final long MAX_LATE_MS = 6_000;
+
+    /** A call that blocks until {@code end} completes. */
+    record Hang(SuspendedCall call, CompletableFuture<Boolean> end) {}
 
     private final SimulatedWorld world;
     private final Bucket bucket;
@@ -29,6 +37,7 @@ final class FaultyStore implements ObjectStore {
     private final List<Fault> faults = new ArrayList<>();
     private Predicate<String> isForeign = _ -> false;
     private Predicate<String> isHidden = _ -> false;
+    private final Deque<Hang> hangs = new ArrayDeque<>();
 
     FaultyStore(SimulatedWorld world, Bucket bucket, int host) {
         this.world = world;
@@ -49,6 +58,31 @@ final class FaultyStore implements ObjectStore {
 
     void heal(Fault fault) {
         faults.remove(fault);
+        while (!hangs.isEmpty() && fault.kind() == FaultKind.STORE_HANG) {
+            hangs.remove().end().complete(true);
+        }
+    }
+
+    /** Runs a task of a pool, and returns the call in which it hangs. */
+    Optional<Hang> run(Runnable task) {
+        int before = hangs.size();
+        task.run();
+        return hangs.size() > before ? Optional.of(hangs.getLast()) : Optional.empty();
+    }
+
+    private boolean hangs() {
+        return level(FaultKind.STORE_HANG, Parameter.PERCENT) > 0 && strikes(FaultKind.STORE_HANG);
+    }
+
+    private SuspendedCall hang() {
+        world.trace().record(host, "store", 0, "hangs");
+        bucket.coverage().count(Coverage.Event.HUNG_CALLS);
+        Hang hang = new Hang(new SuspendedCall(), new CompletableFuture<>());
+        hangs.add(hang);
+        if (random.chance(0.5)) {
+            world.queue().in(random.between(0, SimulatedRun.us(MAX_LATE_MS)), () -> hang.end().complete(true));
+        }
+        return hang.call();
     }
 
     /** Fails the run if the machine writes or deletes such a key. */
@@ -90,10 +124,10 @@ final class FaultyStore implements ObjectStore {
 
     @Override
     public void copy(String fromKey, String toKey) throws IOException {
-        write(toKey, bucket.objects().get(fromKey, 0, Integer.MAX_VALUE));
+        write(toKey, bucket.holding(fromKey).get(fromKey, 0, Integer.MAX_VALUE));
     }
 
-    /** Never damages an existing object, which may be the only copy of its records. */
+    /** Leaves existing objects to {@link ObjectCorruption}, since nothing would put these back. */
     private void write(String key, byte[] bytes) throws IOException {
         if (bucket.objects().head(key).isEmpty() && strikes(FaultKind.STORE_DAMAGE)) {
             call("damaged put", key);
@@ -109,14 +143,15 @@ final class FaultyStore implements ObjectStore {
         if (isHidden.test(key)) {
             throw ObjectStoreException.notFound(key);
         }
-        byte[] bytes = bucket.objects().get(key, position, length);
+        bucket.coverage().count(Coverage.Event.CORRUPT_OBJECTS_READ, bucket.isCorrupt(key) ? 1 : 0);
+        byte[] bytes = bucket.holding(key).get(key, position, length);
         return strikes(FaultKind.STORE_DAMAGE) ? damage(bytes) : bytes;
     }
 
     @Override
     public OptionalLong head(String key) throws IOException {
         call("head", key);
-        return bucket.objects().head(key);
+        return bucket.holding(key).head(key);
     }
 
     @Override
@@ -142,11 +177,15 @@ final class FaultyStore implements ObjectStore {
     }
 
     private void change(String operation, String key, Runnable effect) throws ObjectStoreException {
-        call(operation, key);
+        send(operation, key);
         if (isForeign.test(key)) {
             failRun(Invariant.FOREIGN_OBJECT.violation( "A restored cluster tried to " + operation + " " + key));
         }
-        boolean fails = strikes(FaultKind.STORE_ERRORS);
+        boolean isHung = hangs();
+        if (isHung && random.chance(0.3)) {
+            throw hang();
+        }
+        boolean fails = isHung || strikes(FaultKind.STORE_ERRORS);
         if (fails && random.chance(0.6)) {
             world.queue().in(random.between(0, SimulatedRun.us(MAX_LATE_MS)), () -> {
                 world.trace().record(host, "store", key.hashCode(), "late " + operation + " " + key);
@@ -159,7 +198,9 @@ final class FaultyStore implements ObjectStore {
                 failRun(violation);
             }
         }
-        if (fails) {
+        if (isHung) {
+            throw hang();
+        } else if (fails) {
             throw unavailable();
         }
     }
@@ -172,6 +213,13 @@ final class FaultyStore implements ObjectStore {
     }
 
     private void call(String operation, String key) throws ObjectStoreException {
+        send(operation, key);
+        if (hangs()) {
+            throw hang();
+        }
+    }
+
+    private void send(String operation, String key) throws ObjectStoreException {
         world.trace().record(host, "store", key.hashCode(), operation + " " + key);
         if (faults.contains(Fault.of(FaultKind.STORE_OUTAGE))) {
             bucket.coverage().count(Coverage.Event.STORE_FAULTS);

@@ -61,7 +61,7 @@ final class SimulatedChannel extends ManagedChannel {
         }
         SimulatedConnection current = connection;
         SimulatedServer server = peer;
-        if (current != null && server != null && current.isOpen()) {
+        if (current != null && server != null && current.isOpen() && !server.isShutdown()) {
             call.begin(current, server);
             return;
         }

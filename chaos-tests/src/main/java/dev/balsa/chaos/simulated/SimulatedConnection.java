@@ -65,6 +65,11 @@ final class SimulatedConnection {
         return !isClosed;
     }
 
+    /** Whether a call still awaits its response. */
+    boolean isInUse() {
+        return !isClosed && !clientEnds.isEmpty();
+    }
+
     void addClientEnd(End end) {
         clientEnds.add(end);
     }

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedExecutor extends ThreadlessExecutor implements ScheduledExecutorService {
     private final SimulatedProcess process;
     private final LongSupplier delayUs;
+    private int queued;
 
     /** @param delayUs delay before a task runs; tasks with equal delays run in submission order */
     SimulatedExecutor(SimulatedProcess process, LongSupplier delayUs) {
@@ -27,7 +28,16 @@ final class SimulatedExecutor extends ThreadlessExecutor implements ScheduledExe
     @Override
     public void execute(Runnable task) {
         requireOpen();
-        process.in(delayUs.getAsLong(), task);
+        queued++;
+        process.in(delayUs.getAsLong(), () -> {
+            queued--;
+            task.run();
+        });
+    }
+
+    @Override
+    public boolean isTerminated() {
+        return isShutdown() && queued == 0;
     }
 
     private void requireOpen() {

@@ -14,6 +14,7 @@ import dev.balsa.simulation.engine.InvariantViolation;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -40,6 +41,8 @@ final class SimulatedInjector {
     private static final long POLL_US = 50_000;
 
     private static final long REBOOT_US = 300_000;
+    /** Per step, so that about a fifth of the shutdowns are interrupted. */
+    private static final double SHUTDOWN_CRASH_PROBABILITY = 0.04;
 
     private final SimulatedClientContext context;
     private final SimulatedWorld world;
@@ -52,6 +55,7 @@ final class SimulatedInjector {
     private final SimulatedAdmin admin;
     private final SimulatedSupervisor supervisor;
     private final SimulatedOperator operator;
+    private final DiskCorruption corruption;
     private int activeFaults;
     private int begunFaults;
     private boolean isFinished;
@@ -68,6 +72,7 @@ final class SimulatedInjector {
         this.admin = admin;
         this.supervisor = new SimulatedSupervisor(world, machines);
         this.operator = new SimulatedOperator(context, supervisor, admin);
+        this.corruption = new DiskCorruption(world, machines, supervisor, admin);
     }
 
     /** Starts the brokers on empty disks, with the plan's bootstrap crashes. */
@@ -121,8 +126,10 @@ final class SimulatedInjector {
         world.queue().in(SimulatedRun.us(planned.atMs() - nowMs), () -> {
             if (planned.fault().kind().isExclusive()) {
                 whenIdle(() -> admin.whenHealthy(false, () -> begin(planned, next)));
-            } else if (planned.fault().kind().awaitsHealth()) {
-                admin.whenHealthy(false, concurrently);
+            } else if (planned.fault().kind().corruptsDisk()) {
+                corruption.whenOver(() -> admin.whenHealthy(false, concurrently));
+            } else if (planned.fault().kind() == FaultKind.STRAY_COPY) {
+                corruption.whenOver(concurrently);
             } else {
                 concurrently.run();
             }
@@ -166,15 +173,44 @@ final class SimulatedInjector {
             operator.execute(script.steps(), healed);
             return;
         }
-        if (kind == FaultKind.STRAY_COPY) {
-            new StrayCopy(context, machines, machine(brokers.getFirst())).run(planned.durationMs(), healed);
-            return;
+        switch (kind) {
+            case STRAY_COPY -> new StrayCopy(context, machines, machine(brokers.getFirst())).run(planned.durationMs(), healed);
+            case RESTART -> restart(brokers, planned.durationMs(), healed);
+            case ROLLING_RESTART -> restartInTurn(brokers, healed);
+            case BIT_FLIP, TRUNCATE -> corruption.run(planned, machine(brokers.getFirst()), healed);
+            case STORE_HANG -> HungStoreProbe.run(context, planned.durationMs(), inject(planned, brokers), healed);
+            case OBJECT_CORRUPTION -> new ObjectCorruption(context, machine(1).store().bucket(), planned).run(healed);
+            default -> {
+                Runnable undo = inject(planned, brokers);
+                world.queue().in(SimulatedRun.us(planned.durationMs()), () -> {
+                    undo.run();
+                    healed.run();
+                });
+            }
         }
-        Runnable undo = inject(planned, brokers);
-        world.queue().in(SimulatedRun.us(planned.durationMs()), () -> {
-            undo.run();
-            healed.run();
-        });
+    }
+
+    /** Shuts the brokers down together, and starts each one this long after its exit. */
+    private void restart(List<Integer> brokers, long downMs, Runnable done) {
+        Set<Integer> stopped = new HashSet<>(brokers);
+        for (int broker : brokers) {
+            Runnable start = () -> {
+                supervisor.release(broker);
+                stopped.remove(broker);
+                if (stopped.isEmpty()) {
+                    done.run();
+                }
+            };
+            supervisor.stop(broker, machine -> machine.shutDown(SHUTDOWN_CRASH_PROBABILITY, () -> world.queue().in(SimulatedRun.us(downMs), start)));
+        }
+    }
+
+    private void restartInTurn(List<Integer> brokers, Runnable done) {
+        if (brokers.isEmpty()) {
+            done.run();
+        } else {
+            restart(brokers.subList(0, 1), /* downMs= */ 100, () -> admin.whenHealthy(false, () -> restartInTurn(brokers.subList(1, brokers.size()), done)));
+        }
     }
 
     // ---- targets ----
@@ -247,7 +283,7 @@ final class SimulatedInjector {
             }
             case BOOTSTRAP_CRASH ->
                 forEach(brokers, broker -> supervisor.crashDuringStartup(broker, fault.get(Parameter.STEP)), _ -> {});
-            case STORE_OUTAGE, STORE_DELAY, STORE_ERRORS, STORE_DAMAGE ->
+            case STORE_OUTAGE, STORE_DELAY, STORE_ERRORS, STORE_DAMAGE, STORE_HANG ->
                 forEach(
                         brokers,
                         broker -> machine(broker).store().inject(fault),

@@ -10,6 +10,7 @@ import dev.balsa.broker.server.Broker;
 import dev.balsa.broker.server.BrokerDependencies;
 import dev.balsa.broker.server.BrokerSettings;
 import dev.balsa.broker.server.Node;
+import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Invariant;
 import dev.balsa.chaos.plan.Misconfiguration;
 import dev.balsa.chaos.workload.TieredTopics;
@@ -28,12 +29,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated machine: a disk, a clock and at most one broker process. */
@@ -67,6 +70,7 @@ final class SimulatedMachine {
 
     private static final long CUT_AFTER_US = 20_000;
     private static final int LOST_BATCHES = 50;
+    private static final String FAILED_START = "failed to start: ";
 
     private final SimulatedWorld world;
     private final SimulatedNetwork network;
@@ -112,6 +116,13 @@ final class SimulatedMachine {
     private boolean isJournalIdle;
     private boolean isCutPending;
     private @Nullable String fatal;
+
+    /** Set from the moment at which the process handles SIGTERM. */
+    private @Nullable SimulatedShutdown shutdown;
+
+    private boolean isShutDown;
+    private final List<Runnable> afterExit = new ArrayList<>();
+    private Predicate<String> startFailureHandler = _ -> false;
 
     SimulatedMachine(
             SimulatedWorld world, SimulatedNetwork network, int id, int controllers, ExitListener exitListener) {
@@ -246,7 +257,7 @@ final class SimulatedMachine {
         if (process != null) {
             process.in(delayUs, () -> {
                 Broker broker = node == null ? null : node.broker();
-                if (broker != null) {
+                if (broker != null && shutdown == null) {
                     call.accept(broker.api());
                 }
             });
@@ -256,7 +267,7 @@ final class SimulatedMachine {
     /** Returns the replicas of the process; empty while it is stopped or paused. */
     List<RaftGroup> runningReplicas() {
         MultiRaftHost host =
-                process == null || process.isFrozen() || platform == null || node == null || node.broker() == null
+                process == null || process.isFrozen() || shutdown != null || platform == null || node == null || node.broker() == null
                         ? null
                         : platform.loops();
         return host == null ? List.of() : host.groups();
@@ -293,6 +304,16 @@ final class SimulatedMachine {
                 + stores.stream()
                         .mapToLong(store -> store.stats().copiedBytes())
                         .sum();
+    }
+
+    /** Whether the broker runs, and has verified all its segments since it started. */
+    boolean hasScrubbed() {
+        return !runningReplicas().isEmpty() && Objects.requireNonNull(platform).stores().stream().allMatch(store -> store.stats().scrubPasses() > 0);
+    }
+
+    /** Offers the reason of each failed start to the handler. If it returns true, the failure is expected. */
+    void onFailedStart(Predicate<String> handler) {
+        startFailureHandler = handler;
     }
 
     /** Returns how often the process has been stopped or paused. */
@@ -359,7 +380,7 @@ final class SimulatedMachine {
         try {
             node = Node.start(settings(), dependencies, reason -> fatal = reason);
         } catch (IOException | ConfigException e) {
-            fatal = "failed to start: " + e;
+            fatal = FAILED_START + e;
         }
     }
 
@@ -401,7 +422,7 @@ final class SimulatedMachine {
     private void run(SimulatedProcess self, Runnable event) {
         try {
             event.run();
-            if (!disk.isCut()) {
+            if (!disk.isCut() && !self.isDead()) {
                 drainEventLoop(self);
             }
         } catch (PowerCutException cut) {
@@ -437,9 +458,23 @@ final class SimulatedMachine {
             } else if (!hasJournal && reason.contains("No space left on device")) {
                 // A new broker cannot create its journal on a full disk. It must start once there is space.
                 world.queue().in(RESTART_DELAY_US, this::start);
-            } else if (mistake == Misconfiguration.NONE) {
+            } else if (mistake == Misconfiguration.NONE && !(reason.startsWith(FAILED_START) && startFailureHandler.test(reason))) {
                 exitListener.onExit(this, reason);
             }
+        } else if (isShutDown) {
+            exitCleanly(self);
+        }
+    }
+
+    private void exitCleanly(SimulatedProcess self) {
+        MultiRaftHost loops = Objects.requireNonNull(platform).loops();
+        Objects.requireNonNull(shutdown).check(loops == null ? List.of() : loops.groups(), disk);
+        world.coverage().count(Invariant.SHUTDOWN);
+        if (isCutPending) {
+            losePower();
+        } else {
+            end(self);
+            disk = disk.afterKill();
         }
     }
 
@@ -499,6 +534,13 @@ final class SimulatedMachine {
             afterCrash.run();
             afterCrash = null;
         }
+        if (shutdown != null) {
+            world.coverage().count(isShutDown && !disk.isCut() ? Coverage.Event.SHUTDOWNS_COMPLETED : Coverage.Event.SHUTDOWNS_INTERRUPTED);
+        }
+        shutdown = null;
+        isShutDown = false;
+        afterExit.forEach(then -> world.queue().in(0, then));
+        afterExit.clear();
     }
 
     private void end(SimulatedProcess self) {
@@ -507,6 +549,37 @@ final class SimulatedMachine {
     }
 
     // ---- faults ----
+
+    /**
+     * Simulates SIGTERM, and runs {@code then} once there is no process.
+     *
+     * @param crashProbability of a kill or a power cut before each step of the shutdown
+     */
+    void shutDown(double crashProbability, Runnable then) {
+        SimulatedProcess self = process;
+        if (self == null) {
+            then.run();
+            return;
+        }
+        afterExit.add(then);
+        self.in(0, () -> {
+            if (shutdown == null) {
+                disruptions++;
+                shutdown = new SimulatedShutdown(self, random, () -> crashBy(crashProbability));
+                var _ = Objects.requireNonNull(node).close(shutdown).thenRun(() -> isShutDown = true);
+            }
+        });
+    }
+
+    private void crashBy(double probability) {
+        if (!isCutPending && random.chance(probability)) {
+            if (random.chance(0.3)) {
+                kill();
+            } else {
+                cutPower();
+            }
+        }
+    }
 
     /** Simulates SIGKILL: the page cache survives, but data buffered in the process is lost. */
     void kill() {
@@ -595,6 +668,7 @@ final class SimulatedMachine {
         checkQuarantine();
         mayBeRolledBack = false;
         hasJournal = false;
+        startFailureHandler = _ -> false;
         disk = new CrashFs(random.nextLong());
         deleteState();
     }

@@ -5,7 +5,6 @@ import dev.balsa.broker.replication.store.StateStore;
 import dev.balsa.broker.security.BrokerSecurity;
 import dev.balsa.broker.server.BrokerNetwork;
 import dev.balsa.broker.server.BrokerPlatform;
-import dev.balsa.chaos.coverage.Coverage;
 import dev.balsa.chaos.coverage.Reached;
 import dev.balsa.log.LogDirectories;
 import dev.balsa.log.LogStoreSettings;
@@ -102,10 +101,7 @@ final class SimulatedPlatform implements BrokerPlatform {
         }
         FaultyStore objects = store;
         if (objects != null && name.startsWith(OBJECT_STORE)) {
-            return new SimulatedExecutor(process, () -> {
-                objects.bucket().coverage().count(Coverage.Event.REMOTE_READS, name.equals(REMOTE_READS) ? 1 : 0);
-                return objects.nextDelayUs();
-            });
+            return new StoreWorkers(process, objects, name.equals(REMOTE_READS), threads, queued);
         }
         LongSupplier delayUs =
                 name.startsWith(SEGMENT_READS) ? () -> random.between(HANDOVER_US, READ_MAX_US) : () -> HANDOVER_US;

@@ -66,17 +66,19 @@ final class SimulatedServer extends Server {
         return port;
     }
 
+    /** Accepts no further calls, and lets those in flight finish. */
     @Override
     public Server shutdown() {
         isShutdown = true;
         network.stopListening(this);
-        connections.forEach(connection -> connection.closeBy(process));
         return this;
     }
 
     @Override
     public Server shutdownNow() {
-        return shutdown();
+        shutdown();
+        connections.forEach(connection -> connection.closeBy(process));
+        return this;
     }
 
     @Override
@@ -86,7 +88,7 @@ final class SimulatedServer extends Server {
 
     @Override
     public boolean isTerminated() {
-        return isShutdown;
+        return isShutdown && connections.stream().noneMatch(SimulatedConnection::isInUse);
     }
 
     @Override

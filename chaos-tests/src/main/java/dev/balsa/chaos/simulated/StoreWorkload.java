@@ -1,6 +1,7 @@
 package dev.balsa.chaos.simulated;
 
 import dev.balsa.chaos.coverage.Invariant;
+import dev.balsa.chaos.plan.Feature;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
@@ -24,6 +25,13 @@ final class StoreWorkload implements Workload {
                     image.topics().values().forEach(topic -> rolledBackTopics.add(topic.id()));
                 }
             });
+        }
+    }
+
+    @Override
+    public void setUp() {
+        if (cluster.has(Feature.STORE_HANGS)) {
+            cluster.createTopic(cluster.main().withTopic(HungStoreProbe.TOPIC, 1), cluster.topicConfigs());
         }
     }
 

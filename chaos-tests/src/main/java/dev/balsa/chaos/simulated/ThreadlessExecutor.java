@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Base class of executors without threads, which terminate immediately on shutdown. */
+/** Base class of executors without threads, which cannot block until they have terminated. */
 abstract class ThreadlessExecutor extends AbstractExecutorService {
     private boolean isShutdown;
 

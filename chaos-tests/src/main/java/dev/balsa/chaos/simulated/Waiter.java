@@ -24,6 +24,21 @@ record Waiter(SimulatedWorld world) {
         world.coverage().count(invariant);
     }
 
+    /** As {@link #until(Invariant, BooleanSupplier, Supplier)}, for an event, which must not advance the time. */
+    void when(Invariant invariant, BooleanSupplier condition, Supplier<String> obstacle, Runnable then) {
+        poll(invariant, condition, obstacle, world.nowMs() + LIMIT_MS, then);
+    }
+
+    private void poll(Invariant invariant, BooleanSupplier condition, Supplier<String> obstacle, long deadlineMs, Runnable then) {
+        if (condition.getAsBoolean()) {
+            then.run();
+        } else if (world.nowMs() > deadlineMs) {
+            throw invariant.violation("After " + LIMIT_MS + " ms, " + obstacle.get());
+        } else {
+            world.queue().in(SimulatedRun.us(STEP_MS), () -> poll(invariant, condition, obstacle, deadlineMs, then));
+        }
+    }
+
     /** Waits for a condition that has a timeout of its own. */
     void until(BooleanSupplier condition) {
         while (!condition.getAsBoolean()) {

@@ -66,7 +66,9 @@ class PlanTextTest {
             "46 at 30ms for 10ms store-delay(500) all",
             "47 at 30ms for 10ms store-errors(10) one(1)",
             "48 at 30ms for 10ms store-damage(10) one(1)",
-            "49 at 30ms for 10ms wipe-while-lagging one(1)");
+            "49 at 30ms for 10ms wipe-while-lagging one(1)",
+            "70 at 30ms for 10ms store-hang(10) one(1)",
+            "71 at 30ms for 10ms object-corruption(10) all");
 
     @Test
     void everyFaultAndTargetRoundTrips() throws PlanFormatException {

@@ -129,6 +129,14 @@ public final class ScriptedCluster {
         }
     }
 
+    /** Shuts the brokers down as SIGTERM does, and waits until they have exited. Fails unless that is clean. */
+    public void stop(int... ids) {
+        Arrays.stream(ids).forEach(id -> broker(id).machine().shutDown(/* crashProbability= */ 0, () -> {}));
+        for (int id : ids) {
+            await("broker " + id + " has exited", () -> !broker(id).isRunning());
+        }
+    }
+
     /** Ends the brokers as SIGKILL does, all at the same instant. */
     public void kill(int... ids) {
         Arrays.stream(ids).forEach(id -> broker(id).machine().kill());

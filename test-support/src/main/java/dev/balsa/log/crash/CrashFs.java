@@ -187,6 +187,13 @@ public final class CrashFs implements FileIo {
         file.corrupt(Math.toIntExact(position), new byte[] {(byte) (file.read((int) position) ^ 1 << bit)});
     }
 
+    /** Silently removes the end of a file, and makes the rest durable. */
+    public synchronized void loseEnd(Path path, int keptBytes) throws IOException {
+        CrashFile file = names.file(path);
+        file.truncate(operations, keptBytes);
+        file.force();
+    }
+
     // ---- observation --------------------------------------------------------------------------------------------
 
     /** The visible content of every file. Not counted as an operation, and available after a power cut. */

@@ -1,0 +1,229 @@
+package dev.balsa.chaos.simulated;
+
+import dev.balsa.broker.partition.PartitionReplica;
+import dev.balsa.broker.server.Broker;
+import dev.balsa.broker.server.Node;
+import dev.balsa.chaos.coverage.Allowance;
+import dev.balsa.chaos.coverage.Coverage;
+import dev.balsa.chaos.coverage.Invariant;
+import dev.balsa.chaos.plan.Fault;
+import dev.balsa.chaos.plan.FaultKind;
+import dev.balsa.chaos.plan.Parameter;
+import dev.balsa.chaos.plan.PlannedFault;
+import dev.balsa.log.PartitionLog;
+import dev.balsa.log.crash.CrashFs;
+import dev.balsa.raft.runtime.RaftGroup;
+import dev.balsa.simulation.engine.Randomness;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Corrupts the files of one broker. The fault lasts until the broker has verified its segments and the cluster is
+ * healthy, so that no other disk is lost meanwhile.
+ */
+final class DiskCorruption {
+    private static final int HEADER_BYTES = 128;
+    private static final long POLL_US = 50_000;
+    private static final long ADVICE_INTERVAL_US = 3_000_000;
+
+    /** Most faults spare the journal, since the replacement of the disk would hide all other corruption. */
+    private enum Files {
+        SEGMENTS("/topics/.*\\.log"),
+        COMPACTED("/topics/.*compacted"),
+        DERIVED("/topics/.*(\\.idx|/manifest|/meta)"),
+        PARTITIONS("/topics/.*"),
+        JOURNAL("/journal/.*");
+
+        private final Pattern paths;
+
+        Files(String paths) {
+            this.paths = Pattern.compile(SimulatedMachine.DATA + paths);
+        }
+    }
+
+    private final SimulatedWorld world;
+    private final List<SimulatedMachine> machines;
+    private final SimulatedSupervisor supervisor;
+    private final SimulatedAdmin admin;
+    /** The corrupt content of the files that never change, unless they are repaired. */
+    private final Map<Path, byte[]> unrepaired = new TreeMap<>();
+
+    private @Nullable SimulatedMachine corrupted;
+
+    DiskCorruption(SimulatedWorld world, List<SimulatedMachine> machines, SimulatedSupervisor supervisor, SimulatedAdmin admin) {
+        this.world = world;
+        this.machines = machines;
+        this.supervisor = supervisor;
+        this.admin = admin;
+    }
+
+    void whenOver(Runnable then) {
+        if (corrupted != null) {
+            world.queue().in(POLL_US, () -> whenOver(then));
+        } else {
+            then.run();
+        }
+    }
+
+    void run(PlannedFault planned, SimulatedMachine machine, Runnable done) {
+        corrupted = machine;
+        Randomness random = world.random("corruption-" + planned.id());
+        List<Path> closed = files(machine, Files.PARTITIONS).stream().filter(file -> isImmutable(machine, file)).toList();
+        boolean keepsRunning = random.chance(0.35) && !closed.isEmpty();
+        if (keepsRunning) {
+            world.coverage().count(Coverage.Event.CORRUPTIONS_WHILE_RUNNING);
+            corrupt(machine, closed, planned.fault(), random);
+        } else {
+            supervisor.stop(machine.id(), SimulatedMachine::kill);
+            List<Files> present = Arrays.stream(Files.values()).filter(kind -> !files(machine, kind).isEmpty()).toList();
+            corrupt(machine, present.isEmpty() ? List.of() : files(machine, random.pick(present)), planned.fault(), random);
+        }
+        machine.onFailedStart(reason -> replaceDiskIfAsked(machine, reason));
+        world.queue().in(SimulatedRun.us(planned.durationMs()), () -> {
+            if (keepsRunning) {
+                // What no read has met waits for the next scrub, which is an hour away unless the broker restarts.
+                countRepairs(machine);
+                supervisor.stop(machine.id(), SimulatedMachine::kill);
+            }
+            supervisor.release(machine.id());
+            awaitRepair(machine, done);
+            watchHealthAdvice(machine);
+        });
+    }
+
+    private static List<Path> files(SimulatedMachine machine, Files kind) {
+        return machine.disk().contents().entrySet().stream()
+                .filter(file -> file.getValue().length > 0 && kind.paths.matcher(file.getKey().toString()).matches())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** Whether the file is a compacted file or a closed segment. */
+    private static boolean isImmutable(SimulatedMachine machine, Path file) {
+        String name = file.getFileName().toString();
+        return name.endsWith(".compacted")
+                || (name.endsWith(".log") && !machine.segments(file.getName(2).toString()).getLast().equals(name));
+    }
+
+    private void corrupt(SimulatedMachine machine, List<Path> files, Fault fault, Randomness random) {
+        CrashFs disk = machine.disk();
+        boolean flips = fault.kind() == FaultKind.BIT_FLIP;
+        try {
+            for (int left = flips ? fault.get(Parameter.FLIPS) : 1; left > 0 && !files.isEmpty(); left--) {
+                Path file = random.pick(files);
+                int size = disk.content(file).length;
+                int position;
+                if (flips) {
+                    position = random.nextInt(random.chance(0.2) ? Math.min(size, HEADER_BYTES) : size);
+                    disk.flipBit(file, position, random.nextInt(Byte.SIZE));
+                } else {
+                    // Most files of a short run are smaller than the fault's size.
+                    position = size - 1 - (fault.get(Parameter.SIZE_BYTES) - 1) % size;
+                    disk.loseEnd(file, position);
+                }
+                world.coverage().count(flips ? Coverage.Event.BITS_FLIPPED : Coverage.Event.FILES_TRUNCATED);
+                world.trace().record(machine.host(), "disk", position, fault.kind().text() + " " + file + " at " + position + " of " + size);
+                if (isImmutable(machine, file)) {
+                    unrepaired.put(file, disk.content(file));
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Follows the error message. The handler stays, because a later start may be the first to read a corrupt block. */
+    private boolean replaceDiskIfAsked(SimulatedMachine machine, String reason) {
+        if (!reason.contains("start with an empty")) {
+            return false;
+        }
+        replaceDisk(machine, reason);
+        return true;
+    }
+
+    /** Follows the message of DISK_CORRUPT, but only in the one case in which the broker cannot repair itself. */
+    private void watchHealthAdvice(SimulatedMachine machine) {
+        world.queue().in(ADVICE_INTERVAL_US, () -> {
+            if (!machine.equals(corrupted)) {
+                return;
+            }
+            boolean isStuck = machine.runningReplicas().stream().anyMatch(replica -> needsDeletedEntries(machine, replica));
+            if (world.coverage().allows(Allowance.UNREPAIRABLE_RANGE, isStuck)) {
+                replaceDisk(machine, "the other replicas have deleted the entries");
+            } else {
+                watchHealthAdvice(machine);
+            }
+        });
+    }
+
+    private boolean needsDeletedEntries(SimulatedMachine machine, RaftGroup group) {
+        PartitionReplica replica = Objects.requireNonNull(broker(machine)).replicas().find(group.id());
+        List<SimulatedMachine> others = machines.stream().filter(other -> !other.equals(machine)).toList();
+        return replica != null
+                && others.stream().noneMatch(other -> other.runningReplicas().isEmpty())
+                && ((PartitionLog) group.log()).corruption().stream()
+                        .filter(range -> range.lastIndex() >= Math.max(range.firstIndex(), replica.appliedIndex() + 1))
+                        .anyMatch(range -> others.stream()
+                                .flatMap(other -> other.runningReplicas().stream())
+                                .filter(peer -> peer.id().equals(group.id()))
+                                .allMatch(peer -> ((PartitionLog) peer.log()).snapshotMetadata().id().index() >= range.firstIndex()));
+    }
+
+    private void replaceDisk(SimulatedMachine machine, String reason) {
+        world.coverage().count(Coverage.Event.CORRUPT_DISKS_REPLACED);
+        world.trace().record(machine.host(), "operator", 0, "replaces the disk: " + reason);
+        unrepaired.clear();
+        supervisor.stop(machine.id(), SimulatedMachine::kill);
+        machine.wipe();
+        supervisor.release(machine.id());
+    }
+
+    private void awaitRepair(SimulatedMachine machine, Runnable done) {
+        new Waiter(world).when(
+                Invariant.REPAIR,
+                machine::hasScrubbed,
+                () -> "broker " + machine.id() + " has not verified its segments",
+                () -> {
+                    int disruptions = machine.disruptions();
+                    admin.whenHealthy(false, () -> {
+                        if (machine.disruptions() != disruptions) {
+                            awaitRepair(machine, done);
+                            return;
+                        }
+                        checkRepaired(machine);
+                        countRepairs(machine);
+                        corrupted = null;
+                        done.run();
+                    });
+                });
+    }
+
+    private void checkRepaired(SimulatedMachine machine) {
+        Map<Path, byte[]> contents = machine.disk().contents();
+        unrepaired.forEach((file, corrupt) -> {
+            world.coverage().count(Invariant.REPAIR);
+            if (Arrays.equals(corrupt, contents.get(file))) {
+                throw Invariant.REPAIR.violation("Broker " + machine.id() + " has verified its segments and the cluster is healthy, but " + file + " is still corrupt");
+            }
+        });
+        unrepaired.clear();
+    }
+
+    private void countRepairs(SimulatedMachine machine) {
+        Broker broker = broker(machine);
+        world.coverage().count(Coverage.Event.RANGES_REPAIRED, broker == null ? 0 : broker.disk().stats().repairedRanges());
+    }
+
+    private static @Nullable Broker broker(SimulatedMachine machine) {
+        Node node = machine.node();
+        return node == null ? null : node.broker();
+    }
+}
